@@ -192,7 +192,8 @@ internal static class FeasibilityView
         }
 
         // Prefer a ban on the target node; otherwise report the resource's general cause.
-        var own = member.Reasons.FirstOrDefault(reason => reason.Node == node && reason.Score.IsBan);
+        var own = member.Reasons.FirstOrDefault(reason => reason.Node == node && reason.Score.IsBan)
+            ?? WhyAnswer.PromotionBanOn(member, node ?? "");
         var text = own is null ? member.Text
             : StepView.WithSource(CauseText.OnNode(own.Node, own.Text), own.Origin.ToString());
         var because = text.Length == 0 ? "" : $": {text}";

@@ -46,6 +46,16 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     /// <summary>Explains why a resource does or does not run on one node.</summary>
     public static WhyAnswer OfNode(ReplicaView view, ResourcePlan resource, string node)
     {
+        if (Witnesses.Contains(view.Cib.Configuration, node))
+        {
+            return new WhyAnswer($"{resource.Id} is not running on {node}: {node} is a witness, and runs no resources.", null);
+        }
+
+        if (view.IsActive && resource.ActiveOn.Contains(node) && PromotionBanOn(resource, node) is { } ban)
+        {
+            return With($"{resource.Id} runs on {node}, but cannot be promoted there", CauseOf(ban, ban.Text));
+        }
+
         if (!view.IsActive || resource.ActiveOn.Contains(node) || AppliesToAllNodes(resource.Code))
         {
             return Of(view, resource);
@@ -68,6 +78,12 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var answer = With($"{resource.Id} is not running on {node}", cause);
         return answer with { Text = $"{answer.Text} {PlacementText(resource)}." };
     }
+
+    /// <summary>Returns what bans the promoted role from a node, or null.</summary>
+    public static Reason? PromotionBanOn(ResourcePlan resource, string node) => resource.PromotedOn.Contains(node)
+        ? null
+        : resource.Instances.Prepend(resource).SelectMany(one => one.PromotionReasons)
+            .FirstOrDefault(reason => reason.Node == node && reason.Score.IsBan && reason.Code == Cause.Location);
 
     /// <summary>Returns a warning to append to a state that may be out of date; empty if the state is
     /// current.</summary>

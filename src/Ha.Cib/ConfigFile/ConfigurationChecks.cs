@@ -23,12 +23,25 @@ internal static class ConfigurationChecks
         CheckFencing(configuration, diagnostics);
         ExposureChecks.Check(configuration, diagnostics);
         SiteChecks.Check(configuration, diagnostics);
+        CheckShutdownLock(configuration, diagnostics);
         if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {
             diagnostics.Error(
                 "HA2011", PlaceOf(option.Origin), $"the time zone '{zone}' is unknown on this host",
                 "use a name from 'timedatectl list-timezones', and install tzdata on all nodes");
+        }
+    }
+
+    private static void CheckShutdownLock(Configuration configuration, DiagnosticList diagnostics)
+    {
+        if (configuration.Properties.FindFirst("shutdown-lock") is { } option && BooleanText.IsTrue(option.Value)
+            && configuration.Resources.FirstOrDefault(one => one is Clone { IsPromotable: true }) is { } clone)
+        {
+            diagnostics.Warning(
+                "HA2212", PlaceOf(option.Origin),
+                $"when the primary's node shuts down, {clone.Id} is promoted elsewhere, but shutdown-lock keeps the resources that run with it, such as a virtual IP, stopped",
+                "remove shutdown-lock, or drain the primary's node before you shut it down");
         }
     }
 

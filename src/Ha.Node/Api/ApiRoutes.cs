@@ -196,6 +196,8 @@ internal sealed class ApiRoutes
         && view.Cib.Status.Fencing.All(record => record.State != FencingState.Pending)
         && !view.Cib.Status.Nodes.SelectMany(state => state.History).SelectMany(history => history.Entries)
             .Any(entry => entry.Status == OperationStatus.Pending)
+        && !view.Cib.Status.Nodes.Any(state => state is { IsProcessUp: true, Join: "member" }
+            && UnfencingReport.Of(view.Cib, state.Name).State == UnfencingState.Pending)
         && _plans.Of(view, Now()).IsSettled;
 
     private CibReply ReplyOf(HttpContext context, ReplicaView view) => new()

@@ -82,6 +82,31 @@ public sealed class HostInspectionTests
         await AssertFinds(null, $"{Files}\nclones.c.of = r");
     }
 
+    [Theory]
+    [InlineData("disk /dev/vg/data;", "", "is the backing disk")]
+    [InlineData("on n1 { disk /dev/sdb; }", "/dev/sdb /mnt ext4 defaults", "line 1 of /etc/fstab")]
+    [InlineData("on n2 { disk /dev/sdb; }", "/dev/sdb /mnt ext4 defaults", null)]
+    public Task The_backing_disk_of_DRBD_must_not_be_mounted(string disk, string fstab, string? expected)
+    {
+        _host.Files["/etc/drbd.conf"] = $"resource r0 {{ {Policy} {Handlers} {disk} }}";
+        _host.Files["/etc/fstab"] = fstab;
+        return AssertFinds(expected, $"{Drbd}\n{Files.Replace("resources.r", "resources.f", StringComparison.Ordinal)}");
+    }
+
+    [Fact]
+    public Task A_handler_script_must_exist()
+    {
+        _host.Files["/etc/drbd.conf"] = $"resource r0 {{ {Policy} {Handlers} }}";
+        _host.Files["/usr/lib/drbd/crm-unfence-peer.9.sh"] = "";
+        return AssertFinds("crm-fence-peer.9.sh, which does not exist", Drbd);
+    }
+
+    [Fact]
+    public void Shutdown_lock_with_a_promotable_clone_gets_a_warning() => Assert.Contains(
+        ClusterFileReader.ReadText(
+            $"cluster {{ name = x, properties.shutdown-lock = true }}\n{Drbd}\nclones.c {{ of = r, meta.promotable = true }}").Diagnostics,
+        one => one.Code == "HA2212");
+
     [Fact]
     public async Task An_inactive_volume_is_found_in_fstab_by_its_mapper_name()
     {

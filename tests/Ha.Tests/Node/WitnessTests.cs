@@ -82,6 +82,30 @@ public sealed class WitnessTests
         Assert.Equal(isRefused, WitnessRules.FencingRefusal(_world.Cib, new CibChange.RequestFencing(record, "")) is not null);
     }
 
+    [Theory]
+    [InlineData("n2", "drbd runs on n2, but cannot be promoted there: ", "outdated")]
+    [InlineData("n3", "drbd is not running on n3: ", "n3 is a witness")]
+    public void Why_explains_the_two_nodes_that_cannot_take_over_DRBD(string node, string start, string cause)
+    {
+        Assert.Equal("ok", _world.Do("cluster", """
+            cluster { name = t }
+            nodes { n1 { id = 1 }, n2 { id = 2 }, n3 { id = 3, witness = true } }
+            fencing { power { agent = fence_lab } }
+            resources.drbd.agent = "ocf:lab:drbd"
+            clones.disks { of = drbd, meta.promotable = true }
+            constraints.location.outdated { rsc = disks, role = Promoted, node = n2, score = -INFINITY }
+            """));
+        _world.Do("prefer drbd on n1 1000", "");
+        _world.Do("prefer drbd on n2 1000", "");
+        _world.Do("settle", "");
+
+        var view = new ReplicaView("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"]);
+        var drbd = PolicyEngine.Plan(_world.Cib, _world.Now).Resources.Single(one => one.Id == "drbd");
+        var text = WhyAnswer.OfNode(view, drbd, node).Text;
+        Assert.StartsWith(start, text, StringComparison.Ordinal);
+        Assert.Contains(cause, text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_member_list_stores_the_mark()
     {

@@ -13,6 +13,7 @@ namespace Ha.Cli.Commands.Changes;
 internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan limit, CancellationToken cancel)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_shortestLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_defaultLimit = TimeSpan.FromHours(1);
 
     // How long the command waits for a degraded cluster when no other node is being patched.
@@ -57,8 +58,13 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                     + "'ha node patch' always patches the host on which it runs, and takes no node name. Example: ha node patch -- apt-get -y upgrade");
             }
 
-            using var client = call.ConnectForChange();
             var limit = Arguments.Duration(parsed.GetValue(within)) ?? s_defaultLimit;
+            if (limit < s_shortestLimit)
+            {
+                return call.Fail(ExitCode.Usage, $"--within must be at least {s_shortestLimit.TotalSeconds:0}s, because it includes the drain and five seconds of a healthy cluster.");
+            }
+
+            using var client = call.ConnectForChange();
             var run = new PatchCommand(call, client, limit, cancel);
             return !await run.Refresh() ? call.Fail(run._error!)
                 : parsed.GetValue(unlock) ? await run.Unlock(parsed.GetValue(dryRun))

@@ -20,6 +20,7 @@ internal sealed partial class DrbdConfiguration
     // between inner sections, as fencing from disk to net, so those are not distinguished.
     private readonly Dictionary<(string Section, string Keyword), string> _values = [];
     private readonly HashSet<(string Section, string Path)> _devices = [];
+    private readonly HashSet<(string Section, string? Host, string Path)> _disks = [];
     private readonly List<string> _open = [];
     private int _files;
 
@@ -42,6 +43,11 @@ internal sealed partial class DrbdConfiguration
     /// one.</summary>
     public string? Device(string resource) =>
         _devices.Where(one => one.Section == $"resource {resource}").ToList() is [var only] ? only.Path : null;
+
+    /// <summary>Returns the disks on which a host stores a resource's data.</summary>
+    public IEnumerable<string> Disks(string resource, string host) => _disks
+        .Where(one => one.Section == $"resource {resource}" && (one.Host is null || one.Host == $"on {host}"))
+        .Select(one => one.Path);
 
     [GeneratedRegex("""#.*|"(?:[^"\\]|\\.)*"|[{};]|[^\s{};"#]+""", RegexOptions.NonBacktracking)]
     private static partial Regex Token();
@@ -69,6 +75,10 @@ internal sealed partial class DrbdConfiguration
                 case ";" when words is ["device", var first, ..] && _open.Count > 0:
                     _devices.Add((_open[0], first == "minor" ? $"/dev/drbd{words[^1]}" : first));
                     _values[(_open[0], words[0])] = first;
+                    break;
+                case ";" when words is ["disk", ['/', ..] disk] && _open.Count > 0:
+                    _disks.Add((_open[0], _open.Find(one => one.StartsWith("on ", StringComparison.Ordinal)), disk));
+                    _values[(_open[0], words[0])] = disk;
                     break;
                 case ";" when words.Count > 0 && _open.Count > 0:
                     _values[(_open[0], words[0])] = string.Join(' ', words.Skip(1));

@@ -12,7 +12,12 @@ internal static class DrbdInspection
     private const string Tools = "/run/ha/tools";
 
     /// <summary>Returns the problems of an <c>ocf:linbit:drbd</c> resource on this host.</summary>
-    public static IEnumerable<HostFinding> Of(ValueMap<string> parameters, IHostReader host)
+    /// <param name="parameters">The resource's parameters.</param>
+    /// <param name="mounted">The devices of the cluster's <c>Filesystem</c> resources.</param>
+    /// <param name="self">This host's node name.</param>
+    /// <param name="host">This host.</param>
+    public static IEnumerable<HostFinding> Of(
+        ValueMap<string> parameters, IReadOnlyList<string> mounted, string self, IHostReader host)
     {
         if (parameters.GetValueOrDefault("drbd_resource") is not { Length: > 0 } name)
         {
@@ -28,6 +33,11 @@ internal static class DrbdInspection
             yield break;
         }
 
+        foreach (var finding in drbd.Disks(name, self).SelectMany(disk => OfDisk(name, disk, mounted, host)))
+        {
+            yield return finding;
+        }
+
         if (drbd.Value(name, "protocol").ToUpperInvariant() is ("A" or "B") and var protocol)
         {
             yield return new HostFinding(
@@ -37,8 +47,8 @@ internal static class DrbdInspection
         if (drbd.Value(name, "fencing") is "resource-and-stonith" or "resource-only")
         {
             var unfence = $"{drbd.Value(name, "unfence-peer")} {drbd.Value(name, "after-resync-target")}";
-            foreach (var finding in OfHandler(name, "fence-peer", drbd.Value(name, "fence-peer"))
-                .Concat(OfHandler(name, "unfence-peer", unfence)))
+            foreach (var finding in OfHandler(name, "fence-peer", drbd.Value(name, "fence-peer"), host)
+                .Concat(OfHandler(name, "unfence-peer", unfence, host)))
             {
                 yield return finding;
             }
@@ -52,12 +62,29 @@ internal static class DrbdInspection
         }
     }
 
-    private static IEnumerable<HostFinding> OfHandler(string resource, string handler, string command)
+    // A write to DRBD's backing disk is not replicated, and DRBD does not notice it.
+    private static IEnumerable<HostFinding> OfDisk(
+        string resource, string disk, IReadOnlyList<string> mounted, IHostReader host) => mounted
+        .Where(device => host.Resolve(device) == host.Resolve(disk))
+        .Select(device => new HostFinding(
+            Code, $"a Filesystem resource mounts {device}, which is the backing disk of the DRBD resource {resource}, so its writes are not replicated", "mount the DRBD device, such as /dev/drbd0"))
+        .Concat(BootActivation.OfFileSystem(ValueMap<string>.Empty.SetItem("device", disk), host));
+
+    // If the directory is empty too, DRBD is not installed, which the check of the agent reports.
+    private static bool IsMissing(string script, IHostReader host) =>
+        host.List(Path.GetDirectoryName(script) ?? "/") is [_, ..] names && !names.Contains(Path.GetFileName(script));
+
+    private static IEnumerable<HostFinding> OfHandler(string resource, string handler, string command, IHostReader host)
     {
         var fix = $"write {handler} \"PATH={Tools}:$PATH /usr/lib/drbd/crm-{handler}.9.sh\"; in the DRBD resource's handlers section";
         if (command.Trim().Length == 0)
         {
             yield return new HostFinding(Code, $"the DRBD resource {resource} has a fencing policy, but no {handler} handler, so DRBD cannot tell the cluster which node is safe to promote", fix);
+        }
+        else if (command.Split([' ', ';']).FirstOrDefault(word => word.StartsWith("/usr/lib/drbd/", StringComparison.Ordinal)
+            && IsMissing(word, host)) is { } script)
+        {
+            yield return new HostFinding(Code, $"the {handler} handler of {resource} runs {script}, which does not exist", fix);
         }
         else if (command.Contains(handler == "fence-peer" ? "crm-unfence-peer" : "crm-fence-peer", StringComparison.Ordinal))
         {

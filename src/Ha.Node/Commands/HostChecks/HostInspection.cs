@@ -26,7 +26,10 @@ internal static partial class HostInspection
         var diagnostics = new DiagnosticList();
         var cloned = configuration.Resources.OfType<Clone>().SelectMany(ResourceTree.Of).Select(one => one.Id).ToList();
         var (routing, bgp) = (new RoutingDaemon(), (BgpState?)null);
-        foreach (var primitive in primitives)
+        var all = primitives.ToList();
+        var mounted = all.Where(one => one.Agent is { Class: "ocf", Type: "Filesystem" })
+            .Select(one => FencingDevices.ParametersOf(one).GetValueOrDefault("device")).OfType<string>().ToList();
+        foreach (var primitive in all)
         {
             var parameters = FencingDevices.ParametersOf(primitive);
             var findings = primitive.Agent switch
@@ -34,7 +37,8 @@ internal static partial class HostInspection
                 { IsFencing: true, Type: SbdReport.Agent } =>
                     await SbdInspection.Of(configuration, primitive, self, host, cancel),
                 { Class: "ocf", Type: "drbd" } =>
-                    DrbdInspection.Of(parameters, host).Concat(BootActivation.OfUnits(host, "drbd.service")),
+                    DrbdInspection.Of(parameters, mounted, self, host)
+                        .Concat(BootActivation.OfUnits(host, "drbd.service")),
 
                 { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { IsRouted: true } vip =>
                     AddressInspection.OfRouted(
