@@ -44,14 +44,12 @@ internal static class HealthRules
         .Concat(view.UnloggedFencing.Where(one =>
             !view.Cib.Status.Fencing.Any(logged => logged.Id == one.Id && logged.State != FencingState.Pending)));
 
-    /// <summary>Returns the last failed fencing of each node that has neither returned nor been fenced since. A node
-    /// that shut down cleanly needs no fencing, so it is left out.</summary>
+    /// <summary>Returns the last failed fencing of each node that has neither returned nor been fenced since.</summary>
     public static IEnumerable<FencingRecord> FailedFencing(ReplicaView view, Plan plan) => UnloggedFailures(view)
         .Concat(LastFailures(view.Cib.Status.Fencing).Where(record =>
             plan.Nodes.Any(node => node is not { IsOnline: true, IsUnclean: false } && node.Name == record.Target)
             && record.Error != FencingRecord.JoinedAgain
-            && !IsOfEarlierAbsence(view.Cib, plan, record)
-            && (IsLost(plan, record.Target) || view.Cib.Status.Find(record.Target) is not { Expected: "down" })))
+            && !IsOfEarlierAbsence(view.Cib, plan, record)))
         .DistinctBy(record => record.Target);
 
     // The target's daemon has started or stopped since the failure, and a new attempt has not been made yet.

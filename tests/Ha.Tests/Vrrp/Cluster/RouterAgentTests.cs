@@ -26,7 +26,7 @@ public sealed class RouterAgentTests
     }
 
     [Theory]
-    [InlineData(0, true, "the CIB does not list this promote action as pending on this node")]
+    [InlineData(0, true, "the CIB lists no pending promote action for this node")]
     [InlineData(42, false, "requires fencing")]
     public async Task Fenced_without_a_grant_or_without_fencing_nobody_is_promoted(
         long intendedAt, bool isFencing, string reason)
