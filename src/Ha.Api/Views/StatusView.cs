@@ -124,7 +124,8 @@ internal static class StatusView
     private static IEnumerable<AttentionReply> Attention(ReplicaView view, Plan plan) =>
         AttentionToMembership(view, plan).Concat(AttentionToState(view, plan))
             .Concat(FenceReadinessView.Attention(view.Cib)).Concat(HostNotes.FullDisks(view.Cib))
-            .Concat(HostNotes.BrokenLinks(view.Cib, view.Self)).Concat(AttentionToResources(view.Cib, plan));
+            .Concat(view.IsActive ? HostNotes.BrokenLinks(view.Cib, view.Self) : [])
+            .Concat(AttentionToResources(view.Cib, plan));
 
     private static IEnumerable<AttentionReply> AttentionToMembership(ReplicaView view, Plan plan)
     {

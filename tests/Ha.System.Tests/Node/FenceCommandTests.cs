@@ -118,7 +118,7 @@ public sealed class FenceCommandTests : IDisposable
     public async Task A_test_finds_a_node_without_a_watchdog()
     {
         var configuration = Configuration("nodes.n3.id = 3\ncluster.properties.fencing-watchdog-timeout = 20s");
-        var test = new FenceTest(new Scripted(""), new AgentDescriptions("", _folder, "", ""))
+        var test = new FenceTest(new Scripted("p:n1=on"), new AgentDescriptions("", _folder, "", ""))
         {
             Status = Status.Empty.With(new NodeState { Id = "2", Name = "n2", IsProcessUp = true }),
         };
