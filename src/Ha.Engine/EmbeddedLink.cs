@@ -14,7 +14,7 @@ namespace Ha.Engine;
 /// thread processes all network, local and timer inputs in order.</summary>
 /// <param name="self">The name of this node, which must be in the node list.</param>
 /// <param name="files">The storage for the node list and the cluster key.</param>
-public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink, IEngineMembers, IDisposable
+public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClusterLink, IEngineMembers, IDisposable
 {
     // The input queue length at which local sends are refused with TryAgain. Network input is always queued, because
     // pushing back on TCP would only lose it later.
@@ -465,36 +465,4 @@ public sealed class EmbeddedLink(string self, IEngineFiles files) : IClusterLink
             .Select(node => new MeshPeer(node.Id, _list.EndpointsOf(node))).ToValueList(),
         _list.LostAfter, files)
     { OnRequest = OnRequest };
-
-    private sealed class MeshEventHandler(EmbeddedLink link) : IMeshEvents
-    {
-        public void OnMessage(LinkMember from, ReadOnlyMemory<byte> message)
-        {
-            if (EngineCodec.TryDecode(message.Span, out var read, out var error))
-            {
-                if (read is EngineMessage.JoinAnnouncement or EngineMessage.AkkaFrame)
-                {
-                    link._membership?.OnMessage(from, read);
-                    return;
-                }
-
-                link.Add(new ViewInput.Received(from.NodeId, read!), int.MaxValue);
-            }
-            else
-            {
-                link.OnWarning($"The node with ID {from.NodeId} (see nodes.conf) sent a message that cannot be decoded ({error}). That node may run a different version of ha. Install the same version on all hosts.");
-            }
-        }
-
-        public void OnHostAnswered(uint node, bool isEmpty) =>
-            link.Add(new ViewInput.HostAnswered(node, isEmpty), int.MaxValue);
-
-        public void OnPeerExited(LinkMember daemon)
-        {
-            link._membership?.OnPeerExited(daemon);
-            link.Add(new ViewInput.DaemonExited(daemon), int.MaxValue);
-        }
-
-        public void OnWarning(string text) => link.OnWarning(text);
-    }
 }

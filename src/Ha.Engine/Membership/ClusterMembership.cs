@@ -120,12 +120,13 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the associations with a daemon that has exited, and forgets its join status.</summary>
-    public void OnPeerExited(LinkMember daemon)
-    {
-        Current?.Calls.EndAll(daemon);
-        Current?.Actor.Tell(new MemberMessage.Ended(daemon));
-    }
+    /// <summary>Closes the associations with a daemon that has exited.</summary>
+    public void OnPeerExited(LinkMember daemon) => Current?.Calls.EndAll(daemon);
+
+    /// <summary>Forgets a daemon's join status, which each new connection sends again. If the daemon restarted behind a
+    /// broken link, the old status would make its successor count as stale, and this node would keep downing
+    /// it.</summary>
+    public void OnPeerDisconnected(LinkMember daemon) => Current?.Actor.Tell(new MemberMessage.Ended(daemon));
 
     /// <summary>Updates the IDs of the configured nodes.</summary>
     public void SetNodes(ValueList<uint> nodes)

@@ -17,7 +17,7 @@ internal abstract record MemberMessage
     /// <summary>A peer announced its join status.</summary>
     public sealed record StatusReceived(JoinStatus Status) : MemberMessage;
 
-    /// <summary>A peer's daemon has exited.</summary>
+    /// <summary>The last connection with a peer's daemon has ended.</summary>
     public sealed record Ended(LinkMember Daemon) : MemberMessage;
 
     /// <summary>The IDs of the configured nodes have changed.</summary>

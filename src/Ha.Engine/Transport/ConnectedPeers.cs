@@ -38,7 +38,14 @@ internal sealed class ConnectedPeers(IMeshEvents events)
         {
             var entry = _entries[daemon];
             entry.HasSeenFin |= isOrderly;
-            hasExited = --entry.Connections == 0 && _entries.Remove(daemon) && isClosedByPeer && entry.HasSeenFin;
+            if (--entry.Connections > 0)
+            {
+                return;
+            }
+
+            _entries.Remove(daemon);
+            events.OnPeerDisconnected(daemon);
+            hasExited = isClosedByPeer && entry.HasSeenFin;
         }
 
         if (hasExited)

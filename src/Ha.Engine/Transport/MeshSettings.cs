@@ -38,6 +38,10 @@ internal interface IMeshEvents
     /// <summary>Reports that a daemon has exited: its host closed its last connection.</summary>
     void OnPeerExited(LinkMember daemon);
 
+    /// <summary>Reports that the last connection with a daemon has ended, for any reason. It precedes the messages of a
+    /// later connection.</summary>
+    void OnPeerDisconnected(LinkMember daemon);
+
     /// <summary>Reports a warning for the administrator.</summary>
     void OnWarning(string text);
 }
