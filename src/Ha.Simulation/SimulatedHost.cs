@@ -43,6 +43,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// received the update yet.</summary>
     public TimeSpan ViewUpdatedAt { get; internal set; }
 
+    /// <summary>How long the daemon still runs after its shutdown has finished, for example to send alerts.</summary>
+    public TimeSpan ExitTime { get; set; }
+
     /// <summary>The faults that currently affect this host's resource agents.</summary>
     public AgentFaults AgentFaults { get; set; } = AgentFaults.None;
 

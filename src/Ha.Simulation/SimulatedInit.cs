@@ -26,7 +26,7 @@ public sealed partial class SimulatedCluster
 
         Record(name, keepsResources ? "ha daemon is asked to restart" : away > TimeSpan.Zero ? "ha daemon is asked to stop" : "host is shut down");
         var program = host.Incarnation;
-        running.Subscribe<NodeEnding>(ending => Scheduler.After(TimeSpan.Zero, () =>
+        running.Subscribe<NodeEnding>(ending => Scheduler.After(host.ExitTime, () =>
         {
             if (host.Incarnation != program || host.Daemon is null)
             {

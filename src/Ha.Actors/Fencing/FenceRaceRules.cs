@@ -58,6 +58,14 @@ public static class FenceRaceRules
         return TimeSpan.FromSeconds(earliest + (late == 0 ? 0 : (2 * turn) - late) - now);
     }
 
+    /// <summary>Returns how much longer this node waits because other nodes of its half fence the target first.
+    /// Otherwise each of them would reset the target, also after it has rejoined.</summary>
+    public static TimeSpan BackupDelay(ReplicaView view, string target) => TimeToFence(view, target)
+        * view.Cib.Configuration.Nodes.Count(node => node is { Kind: NodeKind.Member, Votes: > 0 }
+            && node.Name != target && string.CompareOrdinal(node.Name, view.Self) < 0
+            && view.LinkMembers.Contains(node.Name) && view.Cib.Status.Find(node.Name) is { IsProcessUp: true }
+            && !Witnesses.Contains(view.Cib.Configuration, node.Name));
+
     /// <summary>Returns true if a node runs fewer resources than the target, or equally many and its name sorts
     /// later.</summary>
     public static bool Loses(Cib cib, string self, string target)

@@ -95,9 +95,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 OnCommitted(changed);
                 break;
             case ReplicaEvent.NeedsFencing needs:
-                _view = needs.View;
-                _needed = needs.Nodes;
-                BeginFormationFencing();
+                OnFencingNeeded(needs);
                 break;
             case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
                 BeginAttempt(repeated);
@@ -462,6 +460,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         /// <summary>True while the job waits for the delay of <see cref="FenceRaceRules"/>.</summary>
         public bool IsInRace { get; init; }
+
+        /// <summary>True if another node of this half fences the target first.</summary>
+        public bool IsBackup { get; init; }
 
         /// <summary>The cluster time at which the first attempt to form an epoch by fencing was scheduled.</summary>
         public long RaceBegan { get; init; }

@@ -20,6 +20,15 @@ public sealed partial class FencerActor
 
     private UnloggedFencing _unlogged = UnloggedFencing.None;
 
+    private void OnFencingNeeded(ReplicaEvent.NeedsFencing needs)
+    {
+        (_view, _needed) = (needs.View, needs.Nodes);
+
+        // Another node of this half has fenced these targets meanwhile.
+        DropFormationJobs(work => work.IsBackup && !_needed.Contains(work.Target) && !_busy.Contains(work.Target));
+        BeginFormationFencing();
+    }
+
     private void BeginFormationFencing()
     {
         foreach (var node in _needed)
@@ -60,14 +69,16 @@ public sealed partial class FencerActor
         SetUnlogged(_unlogged.With(record));
         var id = $"epoch-{_requests++}";
         var configured = FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now);
+        var backupDelay = FenceRaceRules.BackupDelay(view, target);
         Start(
             new FencingJob(id, record, IsForEpoch: true, PlanForEpoch(view.Cib, target, record.Action))
             {
                 WasAbsent = !view.LinkMembers.Contains(target),
-                IsInRace = configured is null,
+                IsInRace = configured is null && backupDelay == TimeSpan.Zero,
+                IsBackup = backupDelay > TimeSpan.Zero,
                 RaceBegan = Now,
             },
-            configured ?? FenceRaceRules.Delay(view, target, ports.HasCarrier()));
+            (configured ?? FenceRaceRules.Delay(view, target, ports.HasCarrier())) + backupDelay);
         OnPowerCheck(new PowerCheck(target, id));
     }
 
@@ -212,6 +223,7 @@ public sealed partial class FencerActor
     // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>
         work.WaitedForBoot ? "because that node was already fenced a moment ago and may still be booting"
+        : work.IsBackup ? "because another node fences it first. This node takes over if that fails"
         : !work.IsInRace ? "because of priority-fencing-delay"
         : FenceRaceRules.Loses(view.Cib, _self, work.Target)
             ? "so that the two nodes do not fence each other at the same time. The node that runs more resources (in a tie, the one whose name sorts first) may fence first, and that is the other node"

@@ -14,6 +14,7 @@ internal static class ClientProposals
             propose.RequestId, propose.Principal, propose.Change, propose.DeadlineAt, WasSent: false)
         {
             OnlyInEpoch = propose.OnlyInEpoch,
+            IsOwnLeave = propose.IsOwnLeave,
         };
         if (TryAnswer(step, state, waiting) || TryFailStale(step, state, waiting))
         {
@@ -62,7 +63,11 @@ internal static class ClientProposals
             return state;
         }
 
-        var sent = state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting with { WasSent = true }) };
+        var sent = state with
+        {
+            Waiting = state.Waiting.SetItem(waiting.RequestId, waiting with { WasSent = true }),
+            HasLeft = state.HasLeft || waiting.IsOwnLeave,
+        };
         if (working.Leader == state.Local!.Value.NodeId)
         {
             return CommitMachine.AssignIndex(step, sent, waiting.RequestId, waiting.Principal, waiting.Change);

@@ -9,6 +9,9 @@ internal static class EpochReasons
     /// <summary>The journal line of a node that the others left out of an epoch.</summary>
     public const string LeftOut = "The other nodes formed a membership without this node. Trying to rejoin.";
 
+    /// <summary>Explains why a daemon that has recorded its clean shutdown is in no epoch.</summary>
+    public const string HasLeft = "The ha daemon on this node is stopping and has left the cluster.";
+
     /// <summary>Explains why the engine has no quorum.</summary>
     public static string WithoutQuorum(ReplicaState state)
     {

@@ -43,6 +43,11 @@ internal static class FormationMachine
     /// is out of date.</remarks>
     public static ReplicaState Gather(StepContext step, ReplicaState state, LinkView view)
     {
+        if (state.HasLeft)
+        {
+            return state with { Phase = new ReplicaPhase.Unstable(EpochReasons.HasLeft, step.Now) };
+        }
+
         step.Send(FormationChecks.StatusOf(step, state, view, isQuestion: true));
         var known = state.Phase is ReplicaPhase.Gathering before && before.View.Key == view.Key
             ? before.Statuses.SetItems(state.PendingStatuses)
@@ -145,7 +150,7 @@ internal static class FormationMachine
     {
         if (state.Phase.CurrentView is not { IsQuorate: true } view || message.View != view.Key
             || state.Local is not { } local || !message.Participants.Contains(local.NodeId)
-                || state.Disk == DiskState.Failed)
+                || state.Disk == DiskState.Failed || state.HasLeft)
         {
             return state;
         }
@@ -483,14 +488,8 @@ internal static class FormationMachine
         }
 
         var requests = state.EpochRequests.SetItem(sender, new EpochRequestLimit(view.Key, count + 1, step.Now));
-        return Restart(step, state with { EpochRequests = requests }, view, sender, message);
-    }
-
-    private static ReplicaState Restart(
-        StepContext step, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
-    {
-        var next = Gather(step, state, view);
-        var gathering = (ReplicaPhase.Gathering)next.Phase;
-        return next with { Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) } };
+        var next = Gather(step, state with { EpochRequests = requests }, view);
+        return next.Phase is not ReplicaPhase.Gathering gathering ? next
+            : next with { Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) } };
     }
 }

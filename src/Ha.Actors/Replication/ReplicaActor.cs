@@ -313,6 +313,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         Step(new ReplicaInput.Propose(propose.RequestId, propose.Principal, change, Context.Now + propose.Deadline)
         {
             OnlyInEpoch = propose.OnlyInEpoch,
+            IsOwnLeave = propose.Change is CibChange.LeaveNode leave && leave.Node == _config.Self,
         });
     }
 

@@ -26,6 +26,9 @@ public abstract record ReplicaInput
     {
         /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
         public long OnlyInEpoch { get; init; }
+
+        /// <summary>True if the change records this node's clean shutdown.</summary>
+        public bool IsOwnLeave { get; init; }
     }
 
     /// <summary>A write has reached the disk.</summary>

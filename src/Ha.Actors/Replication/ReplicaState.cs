@@ -208,6 +208,9 @@ public sealed record WaitingProposal(
 {
     /// <summary>The only epoch in which the change may be appended; 0 for any epoch.</summary>
     public long OnlyInEpoch { get; init; }
+
+    /// <summary>True if the change records this node's clean shutdown.</summary>
+    public bool IsOwnLeave { get; init; }
 }
 
 /// <summary>The rate limiter for one member's requests for a new epoch in one view.</summary>
@@ -272,6 +275,10 @@ public sealed record ReplicaState
 
     /// <summary>True if this node cannot write its log and has stopped all its resources.</summary>
     public bool HasStoppedAll { get; init; }
+
+    /// <summary>True once this daemon has sent the change that records its clean shutdown. It joins no further epoch,
+    /// whose first entry would mark it as joining. Half of the votes could then continue only by fencing it.</summary>
+    public bool HasLeft { get; init; }
 
     /// <summary>The latest comparison of CIB digests; null before the first.</summary>
     public DigestPoint? Compared { get; init; }
