@@ -22,6 +22,9 @@ internal static class OutageEvents
     /// <summary>The node states in the alerts about quorum.</summary>
     public const string QuorumLost = "quorum-lost", QuorumRegained = "quorum-regained";
 
+    /// <summary>The end of the text of an operation that the log does not have.</summary>
+    public const string UnloggedSuffix = "had no quorum at the time)";
+
     /// <summary>Returns the event for an observation of the node whose state is <paramref name="view"/>.</summary>
     public static OutageEvent Of(LocalEvent observed, ReplicaView view) => observed switch
     {
@@ -69,6 +72,6 @@ internal static class OutageEvents
         var outcome = result.Failure is null ? "ok" : $"failed: {alert.Details["desc"]}";
         return new OutageEvent(
             "op", result.Node, result.ResourceId,
-            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome} ({result.Node} had no quorum at the time)", alert);
+            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome} ({result.Node} {UnloggedSuffix}", alert);
     }
 }

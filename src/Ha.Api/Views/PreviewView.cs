@@ -37,11 +37,13 @@ internal static class PreviewView
             : EndsMaintenance(change) ? RenamedResources.WithoutProbesOfNewNames(applied.Cib) : applied.Cib;
         var plan = isRestart ? PolicyEngine.Plan(after, now) : PingPreview.Plan(after, now);
         var members = TopLevelParents(cib.Configuration);
+        var removed = IdsOf(cib).Except(IdsOf(applied.Cib)).ToHashSet(StringComparer.Ordinal);
         var fenced = FencedOnResume(cib, change, now);
         var actions = fenced.Select(node => $"fence {node}     {WhyFenced(cib, node)}").ToList();
         var (touched, restarts) = (new List<string>(), new List<string>());
         foreach (var action in InOrder(plan.Graph).Where(action =>
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
+            && !(action.Task == "delete" && removed.Contains(InstanceId.ResourceOf(action.ResourceId)))
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
             var task = action.Kind == ActionKind.Fence && change is CibChange.RequestFencing { Record: var record }
@@ -242,6 +244,9 @@ internal static class PreviewView
         .SelectMany(whole => ResourceTree.Of(whole).OfType<Primitive>().Select(part => (part.Id, Whole: whole.Id)))
         .DistinctBy(pair => pair.Id)
         .ToDictionary(pair => pair.Id, pair => pair.Whole, StringComparer.Ordinal);
+
+    private static IEnumerable<string> IdsOf(Cib cib) =>
+        cib.Configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id);
 
     // True for actions with a real effect, which excludes pseudo-actions and clone notifications.
     private static bool IsRealAction(GraphAction action) =>

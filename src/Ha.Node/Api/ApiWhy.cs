@@ -1,3 +1,4 @@
+using Ha.Api.Alerts;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
@@ -78,8 +79,16 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
             ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.CannotBeReached, reason)
             // Suggested commands are omitted for a past state, since they no longer apply.
             : ApiServer.Write(
-                context, at is null ? why : why with { At = at, Next = [] }, ReplyJson.Default.WhyReply);
+                context, at is null ? why : WithUnlogged(why, name, events) with { At = at, Next = [] },
+                ReplyJson.Default.WhyReply);
     }
+
+    // A past state is rebuilt from the log, which lacks the operations of a node without quorum.
+    private static WhyReply WithUnlogged(WhyReply why, string name, IReadOnlyList<EventReply> events) =>
+        events.Where(item => item.Kind == "op" && item.Resource == name).MaxBy(item => item.At, StringComparer.Ordinal)
+            is { } last && last.Text.EndsWith(OutageEvents.UnloggedSuffix, StringComparison.Ordinal)
+            ? why with { Answer = $"The last operation was at {last.At}: {last.Text}. The cluster had not recorded that, and its state was: {why.Answer}" }
+            : why;
 
     // Returns the ID of the cloned resource if the name is a clone, and otherwise the name itself. Agents' messages are
     // stored under that ID.

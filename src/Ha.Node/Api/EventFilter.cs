@@ -1,5 +1,6 @@
 using Ha.Api.Replies;
 using Ha.History;
+using Ha.InformationBase.Model;
 using Ha.Node.Events;
 
 namespace Ha.Node.Api;
@@ -14,10 +15,11 @@ internal sealed record EventFilter(
     /// <param name="cancel">Cancels the query.</param>
     public async Task<EventsReply> Find(INodeGateway node, long after, CancellationToken cancel)
     {
+        var members = MembersOf(node.View.Cib.Configuration);
         var known = node.EventsAfter(0);
         var since = Since is { } from ? ReplyTime.Of(from) : "";
         var latest = known.Where(item => item.Number > after).ToList();
-        var found = latest.Where(item => Matches(item) && string.CompareOrdinal(item.At, since) >= 0).ToList();
+        var found = latest.Where(item => Matches(item, members) && string.CompareOrdinal(item.At, since) >= 0).ToList();
 
         // Skip the history database if the events in memory cover the requested range.
         var isAll = known is [var first, ..]
@@ -31,7 +33,7 @@ internal sealed record EventFilter(
                     Above = after,
                     Below = known.Count > 0 ? known[0].Number : long.MaxValue,
                     Since = Since ?? DateTimeOffset.MinValue,
-                    IsWanted = item => item is PastEvent kept && Matches(EventConverter.Of(kept)),
+                    IsWanted = item => item is PastEvent kept && Matches(EventConverter.Of(kept), members),
                     Max = EventLog.Limit - found.Count,
                 },
                 cancel);
@@ -44,7 +46,15 @@ internal sealed record EventFilter(
         };
     }
 
-    private bool Matches(EventReply item) =>
-        (Node ?? item.Node) == item.Node && (Resource ?? item.Resource) == item.Resource
+    // The events of a group or clone carry the IDs of its members.
+    private HashSet<string> MembersOf(Configuration configuration) =>
+    [
+        .. configuration.Resources.SelectMany(ResourceTree.Of).Where(one => one.Id == Resource)
+            .SelectMany(ResourceTree.Of).Select(one => one.Id),
+    ];
+
+    private bool Matches(EventReply item, HashSet<string> members) =>
+        (Node ?? item.Node) == item.Node
+        && ((Resource ?? item.Resource) == item.Resource || members.Contains(InstanceId.ResourceOf(item.Resource ?? "")))
         && (Kind ?? item.Kind) == item.Kind && (Transition ?? item.Transition) == item.Transition;
 }
