@@ -81,6 +81,12 @@ internal sealed class KeepalivedFile(
         Note(statement, what);
     }
 
+    public void LoseOnce(KeepalivedStatement statement, string what)
+    {
+        Losses.Remove($"{statement.Line}: {statement.Name} {what}");
+        Lose(statement, what);
+    }
+
     public void Note(KeepalivedStatement statement, string what) => notes.Add($"{statement.Line}: {statement.Name} {what}");
 
     /// <summary>Reports that the imported routers behave differently, because of something that cannot be

@@ -9,7 +9,7 @@ namespace Ha.Vrrp.Keepalived;
 /// keepalived.conf(5).</summary>
 internal static class KeepalivedServerCheck
 {
-    private static readonly string[] s_supported = ["HTTP_GET", "SSL_GET", "MISC_CHECK", "TCP_CHECK"];
+    private static readonly string[] s_supported = ["HTTP_GET", "SSL_GET", "MISC_CHECK", "TCP_CHECK", "SMTP_CHECK"];
 
     /// <summary>True for a setting that a checker inherits from its real_server, and that from its
     /// virtual_server.</summary>
@@ -34,7 +34,7 @@ internal static class KeepalivedServerCheck
 
         var isScript = checker.Name == "MISC_CHECK";
         var entries = isScript ? ScriptOf(file, checker)
-            : checker.Name == "TCP_CHECK" ? [] : HttpOf(file, checker, Setting("virtualhost"));
+            : checker.Name is "TCP_CHECK" or "SMTP_CHECK" ? [] : HttpOf(file, checker, Setting("virtualhost"));
         if (Last(checker, "connect_ip") is { } address && address.Value != target.Address.ToString())
         {
             entries.Add(("address", HoconWriter.Text(address.Value)));
@@ -76,6 +76,11 @@ internal static class KeepalivedServerCheck
         if (checker is { Name: "MISC_CHECK" } && Last(checker, "misc_path") is not { Value.Length: > 0 })
         {
             file.Problems.Add($"{checker.Line}: MISC_CHECK has no misc_path; specify the absolute path of a program");
+        }
+
+        if (checker is { Name: "SMTP_CHECK" })
+        {
+            file.Lose(checker, "is not supported and was replaced by a check that only opens a TCP connection; to test the SMTP dialog, use a script");
         }
 
         var isDiscarded = checker is { Name: "MISC_CHECK" } && Last(checker, "user") is null && file.DiscardsScript(checker);
@@ -142,7 +147,7 @@ internal static class KeepalivedServerCheck
     {
         foreach (var statement in (checker.Block ?? []).Where(one => !IsInherited(one.Name) && one.Name
             is not ("url" or "connect_ip" or "connect_port" or "misc_path" or "misc_timeout" or "user" or "enable_sni"
-                or "fast_recovery" or "http_protocol")))
+                or "fast_recovery" or "http_protocol" or "helo_name")))
         {
             Drop(file, statement);
         }

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Net;
 using Ha.Hocon;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Keepalived;
@@ -39,7 +41,7 @@ internal static class KeepalivedVirtualServer
         foreach (var (index, listen) in services.Index())
         {
             var name = $"{transport}-{NameOf(listen)}";
-            var servers = ServersOf(index == 0 ? file : file.Scratch(), block, listen, method);
+            var servers = ServersOf(file, block, listen, method, details: index == 0 ? file : file.Scratch());
             if (servers.Count == 0 || file.Balancers.Exists(other => other.Name == name))
             {
                 file.Lose(block, $"{listen} was skipped, because it {(servers.Count == 0 ? "has no usable real_server" : "is defined twice")}");
@@ -51,7 +53,7 @@ internal static class KeepalivedVirtualServer
                 ("listen", HoconWriter.Text($"{listen}/{transport}")),
                 ("forward", HoconWriter.Text(method == "DR" ? "direct" : "nat")),
                 .. settings,
-                .. FallbackOf(index == 0 ? file : file.Scratch(), block, listen, method),
+                .. FallbackOf(file, block, listen, method),
                 .. WithSharedCheck(servers),
             ])));
         }
@@ -91,34 +93,56 @@ internal static class KeepalivedVirtualServer
 
     private static List<IPEndPoint> ServicesOf(KeepalivedFile file, KeepalivedStatement block)
     {
-        List<IEnumerable<string>> lines = [block.Words.Skip(1)];
-        if (block.Words is [_, "group", var name])
+        if (block.Words is not [_, "group", var name])
         {
-            if (file.VirtualServerGroup(name)?.Block is not [_, ..] members)
+            if (EndpointOf(block.Words.Skip(1), 0) is { } listen)
             {
-                Skip(file, block, $"virtual_server_group {name} is not defined or is empty");
-                return [];
+                return [listen];
             }
 
-            lines = [.. members.Select(member => member.Words)];
+            Skip(file, block, WhyNoService([.. block.Words.Skip(1)]));
+            return [];
+        }
+
+        if (file.VirtualServerGroup(name)?.Block is not [_, ..] members)
+        {
+            Skip(file, block, $"virtual_server_group {name} is not defined or is empty");
+            return [];
         }
 
         var services = new List<IPEndPoint>();
-        foreach (var words in lines)
+        foreach (var member in members)
         {
-            if (EndpointOf(words, 0) is { } listen)
+            var expanded = AddressesOf(member.Name).Select(address => EndpointOf([address, .. member.Words.Skip(1)], 0))
+                .OfType<IPEndPoint>().ToList();
+            services.AddRange(expanded);
+            if (expanded.Count == 0)
             {
-                services.Add(listen);
-            }
-            else
-            {
-                Skip(file, block, words.FirstOrDefault() == "fwmark" ? "fwmark is not supported"
-                    : EndpointOf(words, 1) is not null ? "its port is 0 or missing, and load balancing of all ports is not supported"
-                    : $"'{string.Join(' ', words)}' is not one IP address and one port");
+                file.LoseAt(member, $"the member '{string.Join(' ', member.Words)}' of virtual_server_group {name} was skipped, because {WhyNoService(member.Words)}; list each address with its port");
             }
         }
 
         return services;
+    }
+
+    private static string WhyNoService(IReadOnlyList<string> words) => words is ["fwmark", ..] ? "fwmark is not supported"
+        : EndpointOf(words, 1) is not null ? "its port is 0 or missing, and load balancing of all ports is not supported"
+        : $"'{string.Join(' ', words)}' is not one IP address and one port";
+
+    // Expands a range of the last part of an address, such as 192.0.2.1-10 or 2001:db8::8-f. Any other text, and a
+    // range with more addresses than a file can have balancers, is returned unchanged.
+    private static IEnumerable<string> AddressesOf(string text)
+    {
+        var isIpv6 = text.Contains(':', StringComparison.Ordinal);
+        var prefix = text[..(text.LastIndexOf(isIpv6 ? ':' : '.') + 1)];
+        var style = isIpv6 ? NumberStyles.AllowHexSpecifier : NumberStyles.None;
+        int? Number(string part) => ushort.TryParse(part, style, CultureInfo.InvariantCulture, out var value)
+            && (isIpv6 || value <= byte.MaxValue) ? value : null;
+        return text[prefix.Length..].Split('-') is [var from, var to] && Number(from) is { } first
+            && Number(to) - first + 1 is > 0 and <= Balancer.MaxBalancers and int count
+            ? Enumerable.Range(first, count)
+                .Select(part => prefix + part.ToString(isIpv6 ? "x" : "d", CultureInfo.InvariantCulture))
+            : [text];
     }
 
     private static List<(string, HoconValue)> SettingsOf(KeepalivedFile file, KeepalivedStatement block, string method)
@@ -183,27 +207,30 @@ internal static class KeepalivedVirtualServer
         var target = EndpointOf(server.Words.Skip(1), listen.Port);
         var problem = target is null ? "the server is not given as an IP address with a port"
             : target.AddressFamily != listen.AddressFamily ? "the server's IP version differs from that of the virtual_server"
+            : target.Equals(listen) || (method == "DR" && target.Address.Equals(listen.Address))
+                ? $"it has the address of the virtual server {listen} itself"
             : method == "NAT" && IPAddress.IsLoopback(target.Address) ? "NAT to a loopback address is not supported"
             : Last(server, "lb_kind", "lvs_method") is { } own && own.Value.ToUpperInvariant() != method
                 ? $"its forwarding method ({own.Name} {own.Value}) differs from that of the virtual_server, and ha supports only one method per virtual_server"
             : "";
         if (problem.Length > 0)
         {
-            file.Lose(server, $"{server.Value} was skipped, because {problem}");
+            file.LoseOnce(server, $"{server.Value} was skipped, because {problem}");
             return null;
         }
 
         if (method == "DR" && target!.Port != listen.Port)
         {
-            file.Note(server, $"{server.Value} gets its traffic on port {listen.Port}, because direct routing does not change the port; keepalived does the same");
+            file.NoteOnce(server, $"{server.Value} gets its traffic on port {listen.Port}, because direct routing does not change the port; keepalived does the same");
             return new IPEndPoint(target.Address, listen.Port);
         }
 
         return target;
     }
 
+    // Findings that are the same for all members of a group go to "details".
     private static List<ImportedServer> ServersOf(
-        KeepalivedFile file, KeepalivedStatement block, IPEndPoint listen, string method)
+        KeepalivedFile file, KeepalivedStatement block, IPEndPoint listen, string method, KeepalivedFile details)
     {
         // These schedulers treat all weights above 0 as equal.
         var isUnweighted = Last(block, "lb_algo", "lvs_sched")?.Value is "rr" or "lc";
@@ -217,12 +244,12 @@ internal static class KeepalivedVirtualServer
 
             if (servers.Exists(other => other.Name == NameOf(target)))
             {
-                file.Note(server, $"{server.Value} was skipped, because it is listed twice; keepalived ignores it too");
+                details.Note(server, $"{server.Value} was skipped, because it is listed twice; keepalived ignores it too");
                 continue;
             }
 
             List<(string, HoconValue)> entries = [("address", HoconWriter.Text(target.ToString()))];
-            if (Last(server, "weight") is { } weight && file.Number(weight, weight.Value, 0, ushort.MaxValue)
+            if (Last(server, "weight") is { } weight && details.Number(weight, weight.Value, 0, ushort.MaxValue)
                 is HoconScalar { Text: not "1" } number && (!isUnweighted || number.Text == "0"))
             {
                 entries.Add(("weight", number));
@@ -230,7 +257,7 @@ internal static class KeepalivedVirtualServer
 
             var checkPort = EndpointOf(server.Words.Skip(1), listen.Port)!.Port;
             servers.Add(new ImportedServer(
-                NameOf(target), entries, KeepalivedServerCheck.Of(file, block, server, target, checkPort)));
+                NameOf(target), entries, KeepalivedServerCheck.Of(details, block, server, target, checkPort)));
         }
 
         return servers;

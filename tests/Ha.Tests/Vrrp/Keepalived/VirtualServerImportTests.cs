@@ -101,6 +101,50 @@ public sealed class VirtualServerImportTests
         Assert.Single(result.Problems, problem => problem.Contains(expected, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("192.0.2.9-11", "192.0.2.21", "192.0.2.9 192.0.2.10 192.0.2.11")]
+    [InlineData("2001:db8::f-11", "2001:db8::21", "[2001:db8::f] [2001:db8::10] [2001:db8::11]")]
+    public void A_range_in_a_group_gives_one_balancer_for_each_address(string range, string server, string expected)
+    {
+        var result = ImportGroup($"{range} 80", server);
+        Assert.Empty(result.Problems);
+        Assert.Equal(expected.Split(' ').Select(address => $"listen = \"{address}:80/tcp\""), Listens(result));
+    }
+
+    [Theory]
+    [InlineData("fwmark 1")]
+    [InlineData("192.0.2.1-65 80")]
+    [InlineData("192.0.2.9-8 80")]
+    [InlineData("192.0.2.250-260 80")]
+    [InlineData("192.0.2.8/29 80")]
+    public void An_unusable_member_of_a_group_is_reported_at_its_line_and_the_others_are_imported(string member)
+    {
+        var result = ImportGroup($"192.0.2.100 80 ; {member}", "192.0.2.21");
+        Assert.StartsWith(
+            $"3: the member '{member}' of virtual_server_group web was skipped", Assert.Single(result.Problems), StringComparison.Ordinal);
+        Assert.Single(Listens(result));
+    }
+
+    [Fact]
+    public void A_server_at_the_address_of_a_later_member_is_skipped_and_reported()
+    {
+        var result = ImportGroup("192.0.2.100 80 ; 192.0.2.21 80", "192.0.2.21", "192.0.2.22");
+        Assert.Contains(
+            "real_server 192.0.2.21 was skipped, because it has the address of the virtual server 192.0.2.21:80 itself",
+            Assert.Single(result.Problems), StringComparison.Ordinal);
+        Assert.Equal(2, Listens(result).Count());
+    }
+
+    [Fact]
+    public void A_server_with_an_SMTP_check_keeps_a_TCP_check()
+    {
+        static KeepalivedResult With(string checker) => Import(
+            $"virtual_server 192.0.2.100 25 {{ ; real_server 192.0.2.21 25 {{ ; {checker} ; connect_port 587 ; retry 2 ; }} ; }} ; }}");
+        var result = With("SMTP_CHECK { ; helo_name lb.test");
+        Assert.Single(result.Problems);
+        Assert.Equal(With("TCP_CHECK {").Text, result.Text);
+    }
+
     [Fact]
     public void Plain_round_robin_ignores_weights_other_than_0()
     {
@@ -108,6 +152,13 @@ public sealed class VirtualServerImportTests
         Assert.Contains("weight = 0", text, StringComparison.Ordinal);
         Assert.DoesNotContain("weight = 5", text, StringComparison.Ordinal);
     }
+
+    private static IEnumerable<string> Listens(KeepalivedResult result) => result.Text.Split('\n')
+        .Select(line => line.Trim()).Where(line => line.StartsWith("listen", StringComparison.Ordinal));
+
+    private static KeepalivedResult ImportGroup(string members, params string[] servers) => Import(
+        $"virtual_server_group web {{ ; {members} ; }} ; virtual_server group web {{ ; "
+        + string.Concat(servers.Select(server => $"real_server {server} 80 {{ ; }} ; ")) + "}");
 
     // A semicolon stands for a line break.
     private static KeepalivedResult Import(string text) => KeepalivedImport.Of(text.Replace(';', '\n'), "lb1");
