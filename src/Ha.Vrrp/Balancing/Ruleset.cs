@@ -170,6 +170,13 @@ internal sealed class Ruleset
         var ours = $"meta l4proto {_balancer.Protocol} ct status dnat ct original {Ip} daddr {_balancer.Listen.Address} "
             + $"ct original proto-dst {_balancer.Listen.Port}";
         Rule("nat_postrouting", $"{ours} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
+        if (_balancer is { Forward: Forwarding.FullNat, IsUdp: false })
+        {
+            // A connection without a tracking entry cannot continue. Another server may never reset it: its firewall
+            // drops the packet, or it has a socket in TIME_WAIT with the same ports.
+            Rule("choose", "tcp flags & (syn | ack) != syn reject with tcp reset");
+        }
+
         foreach (var server in _servers.Select(status => status.Server))
         {
             Rule(NameOf("to", server), $"meta l4proto {_balancer.Protocol} dnat to {server.Target}");

@@ -154,6 +154,23 @@ public sealed class BalancerTrafficTests : IDisposable
     }
 
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task With_full_NAT_the_director_itself_resets_the_connections_of_a_lost_server()
+    {
+        var (director, servers) = await CreateHosts();
+        servers.ForEach(host => Lan.Serve(host, new IPEndPoint(IPAddress.Any, 80)));
+        await servers[0].Run("nft 'add table ip f; add chain ip f o { type filter hook output priority 0; }; add rule ip f o tcp flags rst drop'");
+        Lan.StartService(director, """
+            balancers.web { listen = "10.66.0.100:80", servers { a.address = 10.66.0.21, b.address = 10.66.0.22 } }
+            """);
+        await Lan.Shows(director, "web", "a=in b=in");
+        var flows = await OpenFlows(20, "full-nat");
+        await Lan.Unplug(servers[1]);
+        await Lan.Shows(director, "web", "a=in b=unreachable");
+        Assert.Equal("ConnectionReset", await flows.Find(one => one.Server == "b").Flow.Server());
+        await AssertContinue(flows.FindAll(one => one.Server == "a"));
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
     public async Task Scripts_get_their_server_and_names_stay_text_and_host_problems_are_shown()
     {
         var (director, servers) = await CreateHosts();
