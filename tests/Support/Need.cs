@@ -16,6 +16,8 @@ internal enum Need
     Chromium,
     Libpcap,
     Socat,
+    Wrk,
+    Iperf3,
 
     /// <summary>Network namespaces and the nft command.</summary>
     Nftables,

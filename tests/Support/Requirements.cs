@@ -58,6 +58,8 @@ internal static class Requirements
             "openipmi ipmitool fence-agents snmpd snmp sbd", "/usr/bin/ipmi_sim", "/usr/bin/ipmitool",
             "/usr/sbin/fence_ipmilan", "/usr/sbin/snmpd", "/usr/bin/snmpget", "/usr/sbin/sbd"),
         Need.Socat => Package("socat", "/usr/bin/socat"),
+        Need.Wrk => Package("wrk", "/usr/bin/wrk"),
+        Need.Iperf3 => Package("iperf3", "/usr/bin/iperf3"),
         Need.Nftables => WhyMissing(Need.Namespaces) ?? Package("nftables", "/usr/sbin/nft"),
         Need.Promtool => Package("prometheus", "/usr/bin/promtool"),
 

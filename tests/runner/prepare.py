@@ -22,7 +22,7 @@ DEBIAN_PACKAGES = {
     "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
     "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest",
     "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
-    "full/manual": f"{LAB} debootstrap curl postgresql-client-15",
+    "full/manual": f"{LAB} debootstrap curl postgresql-client-15 wrk iperf3",
     "full/storage": f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs",
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
 }
