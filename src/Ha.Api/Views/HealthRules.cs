@@ -177,7 +177,7 @@ internal static class HealthRules
         view.PeerProblems.Any(problem => problem.Node == node && problem.Kind == PeerProblemKind.LeftOut)
         && view.Cib.Status.Find(node) is { IsProcessUp: false };
 
-    private static bool IsLost(Plan plan, string name) =>
+    public static bool IsLost(Plan plan, string name) =>
         plan.Nodes.Any(node => node.Name == name && node is { IsUnclean: true });
 
     /// <summary>Returns the failed fencing that keeps this node from forming an epoch.</summary>

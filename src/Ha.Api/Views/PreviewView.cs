@@ -43,7 +43,7 @@ internal static class PreviewView
         var (touched, restarts) = (new List<string>(), new List<string>());
         foreach (var action in InOrder(plan.Graph).Where(action =>
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
-            && !(action.Task == "delete" && removed.Contains(InstanceId.ResourceOf(action.ResourceId)))
+            && !(action.Task is "delete" or "lrm_delete" && removed.Contains(InstanceId.ResourceOf(action.ResourceId)))
             && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
             var task = action.Kind == ActionKind.Fence && change is CibChange.RequestFencing { Record: var record }

@@ -133,7 +133,10 @@ internal static class StatusView
         {
             yield return new AttentionReply(
                 $"Fencing of {failed.Target} failed: {failed.Error}",
-                NodeExplanations.IsInMinority(view) ? "" : $"Power off {failed.Target}, verify that it is off, then run 'ha node confirm-off {failed.Target}'.");
+                NodeExplanations.IsInMinority(view) ? ""
+                : view.Cib.Status.Find(failed.Target) is { Expected: "down" } && !HealthRules.IsLost(plan, failed.Target)
+                    ? $"{failed.Target} has shut down cleanly, so it needs no fencing now. 'ha fence history' shows when the attempt was made."
+                : $"Power off {failed.Target}, verify that it is off, then run 'ha node confirm-off {failed.Target}'.");
         }
 
         // A problem with a peer comes first, because it is usually the cause of the lost quorum.

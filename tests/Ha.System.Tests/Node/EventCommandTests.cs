@@ -2,6 +2,7 @@ using System.Text.Json;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
 using Ha.History;
+using Ha.InformationBase.ConfigFile;
 using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
@@ -44,6 +45,16 @@ public sealed class EventCommandTests : IAsyncLifetime
         var reply = JsonSerializer.Deserialize(text, ReplyJson.Default.EventsReply)!;
         Assert.Equal(expected, string.Join(' ', reply.Events.Select(item => item.Number)));
         Assert.Equal(4, reply.Last);
+    }
+
+    [Fact]
+    public async Task A_group_has_the_events_of_its_members()
+    {
+        var read = ClusterFileReader.ReadText("cluster.name = t\nresources.b.agent = \"ocf:lab:b\"\ngroups.g.members = [b]");
+        _node.Become(_node.View.Cib with { Configuration = read.Configuration! });
+        var (_, text, _) = await CommandLine.Run(_node, "events", "--json", "--resource", "g");
+        var reply = JsonSerializer.Deserialize(text, ReplyJson.Default.EventsReply)!;
+        Assert.Equal([2, 4], reply.Events.Select(item => item.Number));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
@@ -53,6 +54,16 @@ public sealed class WhyThenTests : IAsyncLifetime
         var (code, text, error) = await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:15");
         Assert.True(code == ExitCode.Ok, error);
         Assert.Contains("target-role is Stopped", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stop_without_quorum_is_named_although_the_log_lacks_it()
+    {
+        const string stop = "stop a on n1 ok (n1 had no quorum at the time)";
+        _node.Add(EventConverter.Of(new PastEvent { Number = 1, At = s_three.AddMinutes(5), Kind = "op", Resource = "a", Text = stop }));
+        Keep();
+        Assert.Contains(stop, (await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:06")).Out.Split('\n')[0], StringComparison.Ordinal);
+        Assert.DoesNotContain(stop, (await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:04")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -348,6 +348,7 @@ public sealed class OutageAdviceTests
         _world.Apply(new CibChange.RequestFencing(new FencingRecord { Id = "f", Target = target, Action = "off" }));
         _world.Apply(new CibChange.RecordFencing("f", FencingState.Failed, "power", error, _world.Now));
         Assert.Equal(isReported, Status(Active()).Attention.Any(item => item.Text.StartsWith("Fencing of", StringComparison.Ordinal)));
+        Assert.DoesNotContain("Power off", StatusText.Of(Status(Active())), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -32,6 +32,10 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private bool IsRunningHere => Held is { Phase: PatchPhase.Running } held && held.Node == Self;
 
+    // After its own failure, this node is usually still drained, which makes the cluster degraded.
+    private bool IsRetry => Held is not null && _status.State != "DOWN"
+        && _status.Nodes.All(node => node.State == "online" || node.Name == Self);
+
     public static Command Make()
     {
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained (in standby). Put -- before it", Arity = ArgumentArity.ZeroOrMore };
@@ -80,9 +84,9 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private int Preview(string[] program, bool reboots)
     {
-        var obstacle = Held is { } held
+        var obstacle = Held is { } held && (held.Phase != PatchPhase.Failed || held.Node != Self)
             ? $"an earlier 'ha node patch' {(held.Phase == PatchPhase.Failed ? "has failed" : "has not finished yet")} on {held.Node}"
-            : WhyNotReady(reboots);
+            : IsRetry ? null : WhyNotReady(reboots);
         var running = program.Length > 0 ? $", run '{string.Join(' ', program)}'" : "";
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
@@ -193,10 +197,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                 continue;
             }
 
-            // After its own failure, this node is usually still drained, which makes the cluster degraded.
-            var isRetry = Held is not null && _status.State != "DOWN"
-                && _status.Nodes.All(node => node.State == "online" || node.Name == Self);
-            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : isRetry ? null : WhyNotReady(reboots));
+            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : IsRetry ? null : WhyNotReady(reboots));
             var own = new PatchLock(Self, PatchPhase.Running, Now + (long)limit.TotalSeconds)
             {
                 Boot = HostBoot.CurrentName,
