@@ -5,6 +5,9 @@ namespace Ha.Api.Replies;
 /// neighboring releases must agree on the numbers.</remarks>
 internal static class MembershipText
 {
+    /// <summary>The text of the event for an epoch that has none of the daemons of the previous one.</summary>
+    public const string Restarted = "The cluster restarted: all ha daemons are new, and nothing was recorded while they were down";
+
     private const string Kind = "member";
     private const string UnchangedPrefix = "Membership unchanged: ";
 

@@ -55,11 +55,20 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
         await Write(
             context, FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, moment.ToUnixTimeSeconds()),
             new Question(name, on, isPromoted, moment.ToUnixTimeSeconds()),
-            [.. events.Events.Where(item => string.CompareOrdinal(item.At, text) <= 0)], text);
+            [.. events.Events.Where(item => string.CompareOrdinal(item.At, text) <= 0)], text,
+            GapNote(events.Events, text));
     }
 
+    // Nothing is recorded while all daemons are down, so the last recorded state says nothing about that time.
+    private static string GapNote(IReadOnlyList<EventReply> events, string at) =>
+        events.FirstOrDefault(item => string.CompareOrdinal(item.At, at) > 0 && item.Kind == "member") is { } next
+        && events.Any(item => item.Text == MembershipText.Restarted && item.At == next.At)
+        && !events.Any(item => item.Number < next.Number && string.CompareOrdinal(item.At, at) > 0)
+            ? $"The cluster restarted at {next.At}, and may have been down at this time. Its last recorded state was: " : "";
+
     private static Task Write(
-        HttpContext context, ReplicaView view, Plan plan, Question asked, IReadOnlyList<EventReply> events, string? at)
+        HttpContext context, ReplicaView view, Plan plan, Question asked, IReadOnlyList<EventReply> events, string? at,
+        string gapNote = "")
     {
         var (name, on, isPromoted, now) = asked;
         var nodeError = on is null ? null : NameLookup.UnknownNode(view.Cib, on);
@@ -79,7 +88,9 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
             ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.CannotBeReached, reason)
             // Suggested commands are omitted for a past state, since they no longer apply.
             : ApiServer.Write(
-                context, at is null ? why : WithUnlogged(why, name, events) with { At = at, Next = [] },
+                context,
+                at is null ? why
+                    : WithUnlogged(why with { Answer = gapNote + why.Answer, At = at, Next = [] }, name, events),
                 ReplyJson.Default.WhyReply);
     }
 

@@ -19,6 +19,9 @@ internal sealed class MembershipEvents
     // The coordinator of the last epoch. Null until an epoch is known.
     private string? _coordinator;
 
+    // The incarnations of the daemons in the last epoch. The CIB has them with a suffix, and empty after a shutdown.
+    private List<string> _daemons = [];
+
     // The log index of the last processed change.
     private long _index = -1;
 
@@ -43,6 +46,9 @@ internal sealed class MembershipEvents
             _coordinator = before.Nodes
                 .FirstOrDefault(node => node.Id == before.CoordinatorId || node.Name == before.CoordinatorId)?.Name;
 
+            // The incarnation of a daemon that has not reported yet is unknown.
+            _daemons = hosts.Exists(node => node is { Join: "pending", Incarnation: "" }) ? []
+                : [.. before.Nodes.Where(node => node.Expected is "member" or "down").Select(node => node.Incarnation)];
             _withoutDaemon =
                 [.. hosts.Except(members).Where(node => node.Expected == "member").Select(node => node.Name)];
 
@@ -92,7 +98,11 @@ internal sealed class MembershipEvents
         var gone = missing.Where(node => !start.Ring.Contains(node) || !_withoutDaemon.Contains(node)).Select(node =>
             (node, start.Ring.Contains(node) ? $"the ha daemon on {node} dropped out of the cluster, but its host is up" : $"{node} was lost"));
         var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
-        IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came];
+        var isRestart = _daemons.Count > 0 && !start.Members.Any(member =>
+            _daemons.Exists(known => known.StartsWith(member.Incarnation, StringComparison.Ordinal)));
+        (string, string)[] restart = isRestart ? [("", MembershipText.Restarted)] : [];
+        IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came, .. restart];
+        _daemons = [.. start.Members.Select(member => member.Incarnation)];
         (_members, _coordinator, _withoutDaemon) = (now, start.Coordinator, missing.FindAll(start.Ring.Contains));
         _left.Clear();
         return news;

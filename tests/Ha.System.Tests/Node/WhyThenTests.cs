@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Replies;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
@@ -64,6 +65,16 @@ public sealed class WhyThenTests : IAsyncLifetime
         Keep();
         Assert.Contains(stop, (await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:06")).Out.Split('\n')[0], StringComparison.Ordinal);
         Assert.DoesNotContain(stop, (await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:04")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_time_before_a_restart_of_the_cluster_is_uncertain()
+    {
+        _node.Add(EventConverter.Of(new PastEvent { Number = 1, At = s_three.AddMinutes(5), Kind = "op", Text = "start" }));
+        _node.Add(EventConverter.Of(new PastEvent { Number = 2, At = s_three.AddMinutes(9), Kind = "member", Text = MembershipText.Restarted }));
+        Keep();
+        Assert.Contains("may have been down", (await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:06")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("may have been down", (await CommandLine.Run(_node, "why", "a", "--at", "2026-02-28T03:04")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
@@ -20,6 +21,16 @@ public sealed class MembershipEventsTests
         var back = new MembershipEvents();
         back.Begin(known.Status, [new CommittedChange(1, 9, "", "", new CibChange.CheckDigest(), "")]);
         Assert.Equal(["", "n2 joined"], changes.Skip(2).Select(change => string.Join(", ", back.Of(change).Select(news => news.Text))));
+    }
+
+    [Fact]
+    public void Only_a_restart_of_all_daemons_is_a_restart_of_the_cluster()
+    {
+        var events = new MembershipEvents();
+        string After(string first, string second) => string.Join(", ", events
+            .Of(Epoch() with { Members = [new EpochMember("n1", first), new EpochMember("n2", second)] })
+            .Select(news => news.Text));
+        Assert.Equal(["", "", "", MembershipText.Restarted], [After("a", "b"), After("a", "c"), After("d", "c"), After("e", "f")]);
     }
 
     private static CibChange.StartEpoch Epoch(params string[] nodes) => new(
