@@ -24,6 +24,21 @@ public sealed class HalfClusterTests
         Assert.Empty(scene.Cib.Status.Fencing);
     }
 
+    [Fact]
+    public void Each_shutdown_is_recorded_although_another_one_ends_the_epoch()
+    {
+        for (var seed = 1; seed <= 25; seed++)
+        {
+            using var scene = Started(seed);
+            var leaving = scene.Cluster.Hosts.Skip(4).ToList();
+            scene.Cluster.Hosts.ToList().ForEach(host => host.Disk.LongestSync = TimeSpan.FromMilliseconds(150));
+            leaving.ForEach(host => scene.Cluster.Leave(host.Name, keepsResources: false, TimeSpan.FromHours(1)));
+            scene.Until(() => leaving.TrueForAll(host => host.Daemon is null));
+            scene.Until(() => scene.Cluster["n1"].View is { IsActive: true } view && leaving.TrueForAll(
+                host => view.Cib.Status.Find(host.Name) is { Expected: "down", Join: "down" }));
+        }
+    }
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Each_host_without_a_daemon_is_fenced_once(int seed)

@@ -155,7 +155,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 }
 
                 break;
-            case var change when _leave?.OnAnswer(change is CibChange.LeaveNode, answer.Outcome) is true:
+            case var change when _leave?.OnAnswer(change is CibChange.LeaveNode, answer.Outcome, _view) is true:
                 Context.System.EventStream.Publish(new NodeEnding(IsClean: true, ""));
                 break;
             case var _ when answer.Outcome is ChangeOutcome.Fail:

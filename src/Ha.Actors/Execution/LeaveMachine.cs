@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -169,6 +170,17 @@ public static class LeaveMachine
             _ => new LeaveStep.ProposeLeave(),
         };
     }
+
+    /// <summary>Returns true if a daemon whose epoch ended while it proposed <c>LeaveNode</c> should wait for the next
+    /// one. That happens when several nodes shut down together.</summary>
+    /// <remarks>It needs a majority, because the change may have been committed, and half of the votes may be
+    /// continuing without this node.</remarks>
+    public static bool MayStillRecordLeave(ReplicaView view, TimeSpan now) =>
+        view.Epoch is EpochState.Inactive { IsQuorate: true } inactive
+        && view.Cib.Status.Find(view.Self) is not { Join: "down" }
+        && now - inactive.Since < EngineTiming.Scale(2 * s_epochGrace, view.DetectionTime)
+        && view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member)
+            .Sum(node => view.LinkMembers.Contains(node.Name) ? node.Votes : -node.Votes) > 0;
 
     private static bool AwaitsFirstProbes(LeaveInputs inputs)
     {

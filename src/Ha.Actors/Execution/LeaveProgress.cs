@@ -10,6 +10,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
     private TimeSpan _busyAt = request.At;
     private bool _isProposing;
     private bool _hasProbedAgain;
+    private bool _mayHaveLeft;
 
     /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
     /// or the node has proposed <c>LeaveNode</c>, which declares that it runs no resources.</summary>
@@ -21,10 +22,9 @@ internal sealed class LeaveProgress(LeaveRequest request)
     /// <summary>Returns the next step, or null if a proposal is in flight or the shutdown has finished.</summary>
     public LeaveStep? Next(LeaveInputs inputs)
     {
-        if (!IsOver && IsClosed && !request.KeepsResources && !inputs.View.IsActive)
+        if (!IsOver && IsClosed && !request.KeepsResources && !inputs.View.IsActive
+            && !LeaveMachine.MayStillRecordLeave(inputs.View, inputs.Now))
         {
-            // The LeaveNode change may have been committed, and the other nodes may be continuing without this node's
-            // vote. Exit, so that this daemon cannot form another epoch.
             IsOver = true;
             return new LeaveStep.End(IsClean: true, "");
         }
@@ -54,7 +54,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
 
     /// <summary>Records the outcome of a shutdown proposal.</summary>
     /// <returns>True if the node's <c>LeaveNode</c> change was committed, which finishes the shutdown.</returns>
-    public bool OnAnswer(bool isLeaveNode, ChangeOutcome outcome)
+    public bool OnAnswer(bool isLeaveNode, ChangeOutcome outcome, ReplicaView? view)
     {
         _isProposing = false;
         if (!isLeaveNode)
@@ -62,8 +62,9 @@ internal sealed class LeaveProgress(LeaveRequest request)
             return false;
         }
 
-        IsOver = outcome is ChangeOutcome.Ok;
-        IsClosed = outcome is not ChangeOutcome.Fail;
+        // If this node has joined an epoch since the change was appended, it must propose the change again.
+        IsOver |= outcome is ChangeOutcome.Ok && view?.Cib.Status.Find(view.Self) is not { Join: "pending" };
+        IsClosed = _mayHaveLeft |= outcome is not ChangeOutcome.Fail;
         return IsOver;
     }
 

@@ -147,7 +147,13 @@ public static class LocalStopRules
         wasActive ? MayWaitForEpoch(view, now)
         : view.Epoch is EpochState.Inactive inactive
             && (inactive.IsQuorate || now <= EngineTiming.Scale(s_startGrace, view.DetectionTime)
-                || (hasInherited && PromiseOf(view) is null && MayWaitAfterRestart(view)));
+                || (hasInherited && PromiseOf(view) is null && (MayWaitAfterRestart(view) || IsConnecting(view, now))));
+
+    // On a busy host, the engine can take most of the start grace to reach the other hosts. Waiting is safe, because
+    // other nodes fence this one before they start its resources.
+    private static bool IsConnecting(ReplicaView view, TimeSpan now) =>
+        view.Cib.Configuration.IsFencingEnabled && now <= 2 * s_startGrace
+        && (view.Hosts.IsEmpty || now - view.HostAppearedAt <= s_startGrace / 2);
 
     /// <summary>Returns true if a node that has left its epoch may keep its resources running, because a new epoch may
     /// still form.</summary>

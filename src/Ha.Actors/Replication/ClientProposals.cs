@@ -66,7 +66,7 @@ internal static class ClientProposals
         var sent = state with
         {
             Waiting = state.Waiting.SetItem(waiting.RequestId, waiting with { WasSent = true }),
-            HasLeft = state.HasLeft || waiting.IsOwnLeave,
+            IsLeaving = state.IsLeaving || waiting.IsOwnLeave,
         };
         if (working.Leader == state.Local!.Value.NodeId)
         {

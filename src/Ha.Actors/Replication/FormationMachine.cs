@@ -43,11 +43,12 @@ internal static class FormationMachine
     /// is out of date.</remarks>
     public static ReplicaState Gather(StepContext step, ReplicaState state, LinkView view)
     {
-        if (state.HasLeft)
+        if (state.HasLeft(step.Config.Self))
         {
             return state with { Phase = new ReplicaPhase.Unstable(EpochReasons.HasLeft, step.Now) };
         }
 
+        state = state.IsLeaving ? state with { WasActive = false } : state;
         step.Send(FormationChecks.StatusOf(step, state, view, isQuestion: true));
         var known = state.Phase is ReplicaPhase.Gathering before && before.View.Key == view.Key
             ? before.Statuses.SetItems(state.PendingStatuses)
@@ -150,7 +151,7 @@ internal static class FormationMachine
     {
         if (state.Phase.CurrentView is not { IsQuorate: true } view || message.View != view.Key
             || state.Local is not { } local || !message.Participants.Contains(local.NodeId)
-                || state.Disk == DiskState.Failed || state.HasLeft)
+                || state.Disk == DiskState.Failed || state.HasLeft(step.Config.Self))
         {
             return state;
         }

@@ -444,6 +444,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         LogEpoch = state.Log.Meta.LogEpoch,
         PeerProblems = _peerProblems,
         UnloggedFencing = _unloggedFencing,
+        HostAppearedAt = state.HostAppearedAt,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
     };
 

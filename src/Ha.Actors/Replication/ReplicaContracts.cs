@@ -55,6 +55,9 @@ public sealed record ReplicaView(
     /// responding.</summary>
     public ValueList<string> Hosts { get; init; } = [];
 
+    /// <summary>The last time at which a host was added to <see cref="Hosts"/>, on the monotonic clock.</summary>
+    public TimeSpan HostAppearedAt { get; init; }
+
     /// <summary>The engine's node list; empty until the engine has connected.</summary>
     public ValueList<LinkNode> EngineNodes { get; init; } = [];
 

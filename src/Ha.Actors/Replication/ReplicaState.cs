@@ -276,9 +276,13 @@ public sealed record ReplicaState
     /// <summary>True if this node cannot write its log and has stopped all its resources.</summary>
     public bool HasStoppedAll { get; init; }
 
-    /// <summary>True once this daemon has sent the change that records its clean shutdown. It joins no further epoch,
-    /// whose first entry would mark it as joining. Half of the votes could then continue only by fencing it.</summary>
-    public bool HasLeft { get; init; }
+    /// <summary>True once this daemon has sent the change that records its clean shutdown. The other nodes may be
+    /// continuing without its vote, so it no longer fences them to form an epoch.</summary>
+    public bool IsLeaving { get; init; }
+
+    /// <summary>True once the committed CIB shows this daemon's clean shutdown. It joins no further epoch, whose first
+    /// entry would mark it as joining. Half of the votes could then continue only by fencing it.</summary>
+    public bool HasLeft(string self) => IsLeaving && Log.Cib.Status.Find(self) is { Expected: "down", Join: "down" };
 
     /// <summary>The latest comparison of CIB digests; null before the first.</summary>
     public DigestPoint? Compared { get; init; }
