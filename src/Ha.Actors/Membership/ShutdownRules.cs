@@ -1,3 +1,4 @@
+using Ha.Actors.Execution;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -12,6 +13,15 @@ public static class ShutdownRules
     /// <summary>The spelling of true that marks <see cref="StopAllOption"/> as set by <c>ha cluster stop</c>.</summary>
     public const string ClusterStopValue = "on";
 
+    /// <summary>The transient node attribute with which <c>ha cluster leave</c> announces itself.</summary>
+    public const string LeavingAttribute = "leaving-cluster";
+
+    /// <summary>Returns the nodes that are shutting down, or are about to because they leave the cluster.</summary>
+    public static IEnumerable<string> Departing(Cib cib) => cib.Status.Nodes
+        .Where(node => node.IsProcessUp == true && node.Attributes.SelectMany(set => set.Values).Any(pair =>
+            pair is { Name: LeavingAttribute or LeaveMachine.Attribute, Value: not (null or "0") }))
+        .Select(node => node.Name);
+
     /// <summary>True if <c>ha cluster stop</c> is stopping the resources, or was interrupted while it did.</summary>
     public static bool IsClusterStopping(Cib cib) => cib.Configuration.Property(StopAllOption) == ClusterStopValue;
 
@@ -23,6 +33,13 @@ public static class ShutdownRules
             ? $"{lost} is not online and did not shut down cleanly, so its resources may still be running. "
                 + $"Wait until it has rejoined or is fenced. If it is powered off, run 'ha node confirm-off {lost}'."
             : UnmanagedRefusal(cib, present);
+
+    /// <summary>Returns why a node cannot leave the cluster once the <see cref="Departing"/> nodes are gone.</summary>
+    public static string LeaveRefusal(Cib cib, MemberList list, string node) => LeaveRefusal(
+        cib, list,
+        cib.Status.Nodes.Where(one => one is { IsMember: true, IsProcessUp: true }).Select(one => one.Name)
+            .Except(Departing(cib).Where(name => name != node)).ToValueList(),
+        node);
 
     /// <summary>Returns why an online node cannot leave the cluster; empty if it can.</summary>
     public static string LeaveRefusal(Cib cib, MemberList list, ValueList<string> present, string node)

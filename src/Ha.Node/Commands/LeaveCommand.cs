@@ -84,6 +84,11 @@ internal static class LeaveCommand
     private static async Task<int> Leave(
         Invocation call, NodeSettings settings, bool isService, CancellationToken cancel)
     {
+        if (await LeaveTurn.Take(call, settings.Name, cancel) is { Length: > 0 } refusal)
+        {
+            return call.Fail(ExitCode.Refused, refusal);
+        }
+
         if (await StopDaemon(call, settings, cancel) is { Length: > 0 } running)
         {
             return call.Fail(ExitCode.Failed, running);
