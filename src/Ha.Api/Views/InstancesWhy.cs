@@ -71,7 +71,8 @@ internal static class InstancesWhy
         var nodes = running.SelectMany(part => part.ActiveOn).Distinct().Order(StringComparer.Ordinal);
         var kind = parts.Exists(part => part.Id.Contains(':', StringComparison.Ordinal)) ? "instances"
             : view.Cib.Configuration.Resources.Any(one => one is Group && one.Id == name) ? "group members" : "members";
-        var state = running.Count > 0 ? $"is started on {CauseText.Join(nodes)} ({running.Count} of {parts.Count} {kind})"
+        var verb = running.TrueForAll(part => part.Code == Cause.WaitsForFencing) ? "was last known to be running" : "is started";
+        var state = running.Count > 0 ? $"{verb} on {CauseText.Join(nodes)} ({running.Count} of {parts.Count} {kind})"
             : parts.TrueForAll(part => part.ActiveOn.IsEmpty) ? "is stopped"
             : "has failed";
         var isFine = view.IsActive && on is null && explained.Code.Length == 0 && running.Contains(explained);

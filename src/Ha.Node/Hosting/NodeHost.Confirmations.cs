@@ -14,6 +14,9 @@ internal sealed partial class NodeHost
     // The commit index at each node's last confirmation without quorum.
     private readonly ConcurrentDictionary<string, long> _confirmedAt = new(StringComparer.Ordinal);
 
+    // The confirmations that did not restore quorum, with their principals. They are logged once quorum returns.
+    private readonly ConcurrentQueue<(CibChange.ConfirmOff Change, string Principal)> _unloggedConfirmations = new();
+
     // True from a confirmation before this daemon's first epoch until that epoch starts.
     private volatile bool _mayHaveOutdatedLog;
 
@@ -35,6 +38,19 @@ internal sealed partial class NodeHost
             : $"Your confirmation that {node} is powered off is stored on this node, but to regain quorum you must also confirm the power-off of {string.Join(", ", others)}. "
                 + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node."
                 + (others.Count > 1 ? $" Then verify and confirm {string.Join(", ", others.Skip(1))} in the same way." : "");
+    }
+
+    // Only a node that the CIB already shows as down is confirmed, and the short deadline keeps the confirmation from
+    // applying to a later absence.
+    private void LogConfirmations()
+    {
+        while (View.IsActive && _unloggedConfirmations.TryDequeue(out var confirmed))
+        {
+            if (View.Cib.Status.Find(confirmed.Change.Node) is { IsMember: false, Expected: "down" })
+            {
+                _ = Propose(confirmed.Change, confirmed.Principal, TimeSpan.FromSeconds(2), CancellationToken.None);
+            }
+        }
     }
 
     private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome) =>

@@ -205,6 +205,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     {
         if (change is CibChange.ConfirmOff confirm && !View.IsActive && ConfirmWithoutQuorum(confirm.Node) is { } next)
         {
+            _unloggedConfirmations.Enqueue((confirm, principal));
             return new ChangeOutcome.Fail(next);
         }
 

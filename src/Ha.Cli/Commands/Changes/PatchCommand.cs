@@ -270,7 +270,9 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         var services = _cib.Configuration.Resources.Where(one => one is not Primitive { IsFencingDevice: true });
         foreach (var resource in services)
         {
-            if (!await Commit(() => new CibChange.Cleanup(resource.Id, Self, "automatic re-probe by 'ha node patch'")))
+            // The first attempt does not read the status and the CIB again, which is slow with many resources.
+            var probe = new CibChange.Cleanup(resource.Id, Self, $"automatic re-probe on {Self} by 'ha node patch'");
+            if ((await Post(probe)).Value?.Outcome != "ok" && !await Commit(() => probe))
             {
                 return $"your command has run, but the cluster did not accept the request to re-probe {resource.Id} ('ha status' may show why). "
                     + "The probe is needed because a package upgrade can start a service outside the cluster's control";
@@ -356,7 +358,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private async Task<bool> Commit(CibChange change)
     {
-        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
+        var sent = await Post(change);
         var error = sent.Error
             ?? (sent.Value!.Outcome == "ok" ? null : new ErrorReply { Code = ExitCode.Failed, Text = sent.Value.Text });
         _isOutcomeUnknown = sent.Value?.Outcome == "unknown" || sent.Error?.Code == ExitCode.TimedOut;
@@ -364,6 +366,9 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
         _error = error ?? _error;
         return error is null;
     }
+
+    private Task<ApiResult<ChangeReply>> Post(CibChange change) =>
+        client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
 
     private async Task Pause()
     {
