@@ -167,7 +167,7 @@ public static class LocalStopRules
 
     // The engine reports no quorum for half of the votes, even if the other half is known to be down. A daemon restart
     // in this half must not stop the resources of the other nodes.
-    private static bool IsOtherHalfDown(ReplicaView view)
+    internal static bool IsOtherHalfDown(ReplicaView view)
     {
         var voters = view.Cib.Configuration.Nodes.Where(node => node is { Kind: NodeKind.Member, Votes: > 0 })
             .ToLookup(node => view.Hosts.Contains(node.Name));

@@ -1,3 +1,4 @@
+using Ha.Actors.Execution;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
@@ -44,7 +45,8 @@ public static class OutageMachine
         var inactive = (EpochState.Inactive)view.Epoch;
         var lost = state.Members.Where(node => !view.Hosts.IsEmpty && !view.Hosts.Contains(node)).ToList();
         var grace = state.Members.IsEmpty ? s_bootTime
-            : !inactive.IsQuorate ? s_settleTime : lost.Count > 0 ? s_failoverTime : restartTime;
+            : !inactive.IsQuorate && !LocalStopRules.IsOtherHalfDown(view) ? s_settleTime
+            : lost.Count > 0 ? s_failoverTime : restartTime;
         if ((state.Members.IsEmpty && view.Cib.Revision == 0) || (!state.IsReported && now - inactive.Since < grace))
         {
             return (state, []);

@@ -46,7 +46,7 @@ internal static class BalancerView
 
         var servers = shown.Servers.ToLookup(server => server.State == BalancerServerReport.In);
         var names = servers[true].Select(server => server.Name).ToList();
-        var reasons = servers[false].Select(server => $"Backend server {server.Name} is out of service{(server.State == "failing" ? " after failed health checks" : "")}: {server.Reason}.").ToList();
+        var reasons = servers[false].Select(server => $"Backend server {server.Name} is out of service: {server.Reason}.").ToList();
         var problems = reports.Where(report => report.Problem.Length > 0).ToList();
         var where = shown.Active ? $"{shown.Node} has that IP address" : on is null ? "That IP address is not assigned to any node that runs the balancer" : $"{on} does not have that IP address";
         var targets = $"backend {(names.Count == 1 ? "server" : "servers")} {CauseText.Join(names)}";

@@ -13,6 +13,8 @@ internal static class NodeExplanations
     /// <summary>The state of a node whose kernel responds while its daemon does not.</summary>
     public const string DaemonDown = "its host is up but its ha daemon is not responding";
 
+    private const string ShutDown = "it shut down cleanly";
+
     /// <summary>Returns the plan with more precise reasons for its pending and offline nodes.</summary>
     /// <param name="view">This node's view of the cluster.</param>
     /// <param name="plan">The scheduler's plan.</param>
@@ -69,6 +71,14 @@ internal static class NodeExplanations
             return HasLeft(view, node) ? Departure(node.Name, events()) : null;
         }
 
+        // A daemon can join one more epoch before it has seen that its shutdown is recorded.
+        if (!IsConnected(view, node.Name) && view.Cib.Status.Find(node.Name) is { Expected: "down" }
+            && Departure(node.Name, events()) is var departure
+            && departure.StartsWith(ShutDown, StringComparison.Ordinal))
+        {
+            return departure;
+        }
+
         return Has(view, node.Name, PeerProblemKind.LogUnwritable) ? "it cannot write the cluster state (CIB) to disk"
             : node.Name == view.Self && view.Epoch is EpochState.Inactive { HasVotes: false } ? "it has no quorum, and must wait for more nodes before it can start resources"
             : !IsConnected(view, node.Name) && view.Hosts.Contains(node.Name) ? OfReachableHost(view, node.Name)
@@ -85,7 +95,7 @@ internal static class NodeExplanations
         {
             var what = item.Kind switch
             {
-                "member" when item.Text == $"{node} left cleanly" => "it shut down cleanly",
+                "member" when item.Text == $"{node} left cleanly" => ShutDown,
                 "fence" when item.Text.StartsWith($"fencing of {node} succeeded", StringComparison.Ordinal) => "it was fenced",
                 "fence" when item.Text.Contains($"confirmed that {node} is powered off", StringComparison.Ordinal) =>
                     "it was manually confirmed as powered off",

@@ -45,6 +45,14 @@ internal static class BalancerSection
                     Suggestion.For(balancer.ServersOf, ids));
             }
 
+            if (!configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+                .Any(one => Holds(configuration.WithTemplate(one), balancer.Listen.Address)))
+            {
+                diagnostics.Warning(
+                    "HA2213", at, $"no resource has the address {balancer.Listen.Address}, on which the balancer '{primitive.Id}' listens",
+                    "correct the listen address, or add an ha:vip resource with that address");
+            }
+
             if (primitive.Id.Contains(':', StringComparison.Ordinal))
             {
                 diagnostics.Error("HA2180", at, $"the balancer '{primitive.Id}' has a colon in its name, but colons are reserved for clone instance numbers", "rename it");

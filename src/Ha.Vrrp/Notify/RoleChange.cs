@@ -73,7 +73,7 @@ public sealed record RoleChange(
         RoleCause.NoAddress => "the router's network interface has no IP address to send advertisements from",
         RoleCause.BoundStarted => "the resource named in the router's bound_to parameter started here",
         RoleCause.BoundStopped => "the resource named in the router's bound_to parameter is no longer active here",
-        RoleCause.YieldOrdered => "'ha vrrp yield' or a demote action of the cluster told this host to let a backup take over",
+        RoleCause.YieldOrdered => "a handover to a backup was requested by 'ha vrrp yield', a stop of the service or a demote action of the cluster",
         RoleCause.TakeoverOrdered => "'ha vrrp take' or a promote action of the cluster told this host to take over",
         RoleCause.TrackerFailed => "a health check or interface that the router tracks failed",
         RoleCause.LinkDown => "the link of the router's network interface is down",

@@ -50,6 +50,7 @@ public sealed class LeavingTogetherTests
             HostAppearedAt = TimeSpan.FromSeconds(lastHostAt),
         };
         Assert.Equal(
-            mayKeep, LocalStopRules.MayKeepRunning(view, wasActive: false, hasInherited: true, TimeSpan.FromSeconds(now)));
+            mayKeep,
+            LocalStopRules.MayKeepRunning(view, wasActive: false, hasInherited: true, TimeSpan.FromSeconds(now)));
     }
 }

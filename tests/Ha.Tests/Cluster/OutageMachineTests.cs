@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Cluster;
@@ -31,6 +32,22 @@ public sealed class OutageMachineTests
         Assert.Equal(expected, string.Join(' ', events.Select(happened => happened.GetType().Name)));
         Assert.Empty(OutageMachine.Step(state, inactive, s_restart, now).Events);
         Assert.Equal(expected.Length > 0 ? 1 : 0, OutageMachine.Step(state, s_active, s_restart, now).Events.Count);
+    }
+
+    [Fact]
+    public void A_new_epoch_of_one_half_is_no_outage_while_the_other_half_is_down()
+    {
+        var read = ClusterFileReader.ReadText("nodes { n1.id = 1, n2.id = 2, n3.id = 3, n4.id = 4 }");
+        NodeState Down(string name) => new() { Name = name, Id = name, IsMember = false, Expected = "down" };
+        var view = s_active with
+        {
+            Cib = Cib.Empty with { Configuration = read.Configuration!, Status = Status.Empty with { Nodes = [Down("n3"), Down("n4")] } },
+            Epoch = new EpochState.Inactive("why", false, TimeSpan.Zero),
+            Hosts = ["n1", "n2"],
+        };
+        var (state, _) = OutageMachine.Step(OutageState.None, s_active, s_restart, TimeSpan.Zero);
+        Assert.Empty(OutageMachine.Step(state, view, s_restart, TimeSpan.FromSeconds(2)).Events);
+        Assert.Single(OutageMachine.Step(state, view, s_restart, s_restart).Events);
     }
 
     [Theory]

@@ -139,6 +139,13 @@ public sealed class BalancerFileTests
         Assert.Equal((target, path), (check?.Target?.ToString(), check?.Http?.Path));
     }
 
+    [Theory]
+    [InlineData("192.0.2.100", false)]
+    [InlineData("192.0.2.109", true)]
+    public void A_listen_address_that_no_resource_has_gets_a_warning(string address, bool isWarned) => Assert.Equal(
+        isWarned,
+        Cluster(Web + $"resources.vip {{ agent = \"ha:vip\", params.ip = {address} }}").Diagnostics.Any(item => item.Code == "HA2213"));
+
     private static ClusterFile Cluster(string text) =>
         ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
 
