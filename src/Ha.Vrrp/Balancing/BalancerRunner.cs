@@ -33,6 +33,7 @@ internal sealed class BalancerRunner(
     private Balancer? _balancer;
     private Task? _loop;
     private Installed? _installed;
+    private DroppedConnections? _dropped;
     private long _failedAt;
     private int _failures;
     private string _error = "";
@@ -133,6 +134,7 @@ internal sealed class BalancerRunner(
         // After an error, the report shows the servers of the rules that are still in effect.
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
         var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
+        problem = problem.Length == 0 && isActive ? ForwardingProblem(balancer) : problem;
         var report = new BalancerReport(
             balancer.Id, host, balancer.ListenText, balancer.ForwardText, isActive,
             _error.Length > 0 ? _error : problem,
@@ -144,6 +146,23 @@ internal sealed class BalancerRunner(
         LogChanges(report);
         _report = report;
         Updated();
+    }
+
+    private string ForwardingProblem(Balancer balancer)
+    {
+        if (balancer.Forward == Forwarding.Direct || _installed is null)
+        {
+            return "";
+        }
+
+        var counters = Nftables.Counters(_installed.Table);
+        if (counters.TryGetValue(Ruleset.AssignedCounter, out var assigned)
+            && counters.TryGetValue(Ruleset.SentCounter, out var sent))
+        {
+            _dropped = DroppedConnections.After(_dropped, assigned, sent, time.GetUtcNow());
+        }
+
+        return _dropped?.Problem ?? "";
     }
 
     private ServerRoute LastRouteOf(Server server) =>

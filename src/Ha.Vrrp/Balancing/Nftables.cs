@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Ha.Resources.Agents;
@@ -20,6 +21,7 @@ internal static class Nftables
     private const int GetChain = (Subsystem << 8) | 4;
     private const int GetRule = (Subsystem << 8) | 7;
     private const int GetSet = (Subsystem << 8) | 10;
+    private const int GetObject = (Subsystem << 8) | 19;
     private const int BatchBegin = 16;
     private const int BatchEnd = 17;
     private const int TableAttribute = 1;
@@ -76,6 +78,22 @@ internal static class Nftables
             GetRule, table.IsIpv6, NetlinkMessage.Attribute(TableAttribute, table.Name),
             static rule => Convert.ToBase64String(SHA256.HashData(rule)), out var error);
         return error is 0 or NetlinkMessage.Absent ? string.Concat(rules) : null;
+    }
+
+    /// <summary>Returns the packets of each named counter in a table; none if they cannot be read now.</summary>
+    public static Dictionary<string, long> Counters(TableName table)
+    {
+        const int NameAttribute = 2, DataAttribute = 4, PacketsAttribute = 2;
+        var counters = NetlinkMessage.List(
+            GetObject, table.IsIpv6, NetlinkMessage.Attribute(TableAttribute, table.Name),
+            static item => NetlinkMessage.Find(NetlinkMessage.Find(item, DataAttribute), PacketsAttribute) is
+                { Length: sizeof(long) } packets
+                ? Tuple.Create(NetlinkMessage.Text(item, NameAttribute), BinaryPrimitives.ReadInt64BigEndian(packets))
+                : null,
+            out var error);
+        return error != 0 ? []
+            : counters.DistinctBy(one => one.Item1)
+                .ToDictionary(one => one.Item1, one => one.Item2, StringComparer.Ordinal);
     }
 
     /// <summary>Deletes the tables whose names match.</summary>

@@ -42,6 +42,10 @@ internal sealed class Ruleset
     /// ones are still balanced.</summary>
     public const int SetSize = 131_072;
 
+    /// <summary>The counters of a NAT balancer: the new connections that it assigned to a server on another host, and
+    /// those that were then sent.</summary>
+    public const string AssignedCounter = "assigned", SentCounter = "sent";
+
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
 
@@ -169,7 +173,8 @@ internal sealed class Ruleset
         Chain("nat_postrouting", "type nat hook postrouting priority 90");
         var ours = $"meta l4proto {_balancer.Protocol} ct status dnat ct original {Ip} daddr {_balancer.Listen.Address} "
             + $"ct original proto-dst {_balancer.Listen.Port}";
-        Rule("nat_postrouting", $"{ours} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
+        _declarations.AddRange([$"add counter {_table} {AssignedCounter}", $"add counter {_table} {SentCounter}"]);
+        Rule("nat_postrouting", $"{ours} counter name {SentCounter} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
         if (_balancer is { Forward: Forwarding.FullNat, IsUdp: false })
         {
             // A connection without a tracking entry cannot continue. Another server may never reset it: its firewall
@@ -177,9 +182,10 @@ internal sealed class Ruleset
             Rule("choose", "tcp flags & (syn | ack) != syn reject with tcp reset");
         }
 
-        foreach (var server in _servers.Select(status => status.Server))
+        foreach (var status in _servers)
         {
-            Rule(NameOf("to", server), $"meta l4proto {_balancer.Protocol} dnat to {server.Target}");
+            var count = status.IsLocal ? "" : $"counter name {AssignedCounter} ";
+            Rule(NameOf("to", status.Server), $"meta l4proto {_balancer.Protocol} {count}dnat to {status.Server.Target}");
         }
     }
 

@@ -170,6 +170,32 @@ public sealed class BalancerTrafficTests : IDisposable
         await AssertContinue(flows.FindAll(one => one.Server == "a"));
     }
 
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData("nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }'", "nft delete table inet f")]
+    [InlineData("echo 0 > /proc/sys/net/ipv4/conf/e0/forwarding", "echo 1 > /proc/sys/net/ipv4/conf/e0/forwarding")]
+    public async Task A_director_that_drops_forwarded_connections_reports_it(string fault, string repair)
+    {
+        var (director, servers) = await CreateHosts();
+        Lan.Serve(servers[0], new IPEndPoint(IPAddress.Any, 80));
+        await servers[1].Run("ip addr del 10.66.0.100/32 dev lo");
+        Lan.StartService(director, """balancers.web { listen = "10.66.0.100:80", servers.a.address = 10.66.0.21 }""");
+        await Lan.Shows(director, "web", "a=in");
+        async Task<bool> IsReported() =>
+            (await Lan.Vrrp(director, "balancers")).Out.Contains("did not forward", StringComparison.Ordinal);
+        Assert.Equal(["a"], (await Lan.Sample(10, s_web, "full-nat")).Distinct());
+        Assert.False(await IsReported());
+
+        await director.Run(fault);
+        await Eventually.TrueAsync(async () =>
+        {
+            await servers[1].Run("timeout 0.2 bash -c ': < /dev/tcp/10.66.0.100/80' || true");
+            return await IsReported();
+        });
+        await director.Run(repair);
+        Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
+        await Eventually.TrueAsync(async () => !await IsReported());
+    }
+
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
     public async Task Scripts_get_their_server_and_names_stay_text_and_host_problems_are_shown()
     {
