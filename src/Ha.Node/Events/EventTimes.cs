@@ -13,6 +13,7 @@ internal sealed class EventTimes
 
     // During a replay, the time of the latest change that had a timestamp; otherwise null.
     private DateTimeOffset? _replayTime;
+    private DateTimeOffset _lastCallAt;
 
     /// <summary>Returns the time of a new or replayed change.</summary>
     /// <param name="change">The change.</param>
@@ -21,6 +22,9 @@ internal sealed class EventTimes
     /// offset grows slightly with each epoch.</param>
     public DateTimeOffset Of(CibChange change, DateTimeOffset at, TimeSpan clockOffset = default)
     {
+        // A replay has no pauses. After one, a change that was merely committed late must not date the next ones.
+        _replayTime = at - _lastCallAt > s_replayThreshold ? null : _replayTime;
+        _lastCallAt = at;
         if (SecondsOf(change) is { } seconds)
         {
             var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, at.ToUnixTimeSeconds())) + clockOffset;

@@ -20,7 +20,7 @@ internal sealed class MembershipEvents
     private string? _coordinator;
 
     // The incarnations of the daemons in the last epoch. The CIB has them with a suffix, and empty after a shutdown.
-    private List<string> _daemons = [];
+    private Dictionary<string, string> _daemons = [];
 
     // The log index of the last processed change.
     private long _index = -1;
@@ -48,7 +48,8 @@ internal sealed class MembershipEvents
 
             // The incarnation of a daemon that has not reported yet is unknown.
             _daemons = hosts.Exists(node => node is { Join: "pending", Incarnation: "" }) ? []
-                : [.. before.Nodes.Where(node => node.Expected is "member" or "down").Select(node => node.Incarnation)];
+                : before.Nodes.Where(node => node.Expected is "member" or "down").DistinctBy(node => node.Name)
+                    .ToDictionary(node => node.Name, node => node.Incarnation, StringComparer.Ordinal);
             _withoutDaemon =
                 [.. hosts.Except(members).Where(node => node.Expected == "member").Select(node => node.Name)];
 
@@ -98,13 +99,20 @@ internal sealed class MembershipEvents
         var gone = missing.Where(node => !start.Ring.Contains(node) || !_withoutDaemon.Contains(node)).Select(node =>
             (node, start.Ring.Contains(node) ? $"the ha daemon on {node} dropped out of the cluster, but its host is up" : $"{node} was lost"));
         var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
-        var isRestart = _daemons.Count > 0 && !start.Members.Any(member =>
-            _daemons.Exists(known => known.StartsWith(member.Incarnation, StringComparison.Ordinal)));
-        (string, string)[] restart = isRestart ? [("", MembershipText.Restarted)] : [];
-        IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came, .. restart];
-        _daemons = [.. start.Members.Select(member => member.Incarnation)];
+        IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came, .. Restarts(start, before)];
+        _daemons = start.Members.ToDictionary(member => member.Node, one => one.Incarnation, StringComparer.Ordinal);
         (_members, _coordinator, _withoutDaemon) = (now, start.Coordinator, missing.FindAll(start.Ring.Contains));
         _left.Clear();
         return news;
+    }
+
+    // If the quorum depended on a daemon, no epoch shows its absence, and only its new incarnation shows the restart.
+    private IEnumerable<(string Node, string Text)> Restarts(CibChange.StartEpoch start, List<string> before)
+    {
+        var started = start.Members.Where(member => _daemons.GetValueOrDefault(member.Node)
+            ?.StartsWith(member.Incarnation, StringComparison.Ordinal) is not true).Select(one => one.Node).ToList();
+        return _daemons.Count > 0 && started.Count == start.Members.Count ? [("", MembershipText.Restarted)]
+            : [.. started.Where(node => before.Contains(node) && _daemons.ContainsKey(node))
+                .Select(node => (node, $"the ha daemon on {node} restarted"))];
     }
 }

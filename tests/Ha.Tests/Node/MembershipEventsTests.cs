@@ -30,7 +30,9 @@ public sealed class MembershipEventsTests
         string After(string first, string second) => string.Join(", ", events
             .Of(Epoch() with { Members = [new EpochMember("n1", first), new EpochMember("n2", second)] })
             .Select(news => news.Text));
-        Assert.Equal(["", "", "", MembershipText.Restarted], [After("a", "b"), After("a", "c"), After("d", "c"), After("e", "f")]);
+        Assert.Equal(
+            ["", "the ha daemon on n2 restarted", "the ha daemon on n1 restarted", MembershipText.Restarted],
+            [After("a", "b"), After("a", "c"), After("d", "c"), After("e", "f")]);
     }
 
     private static CibChange.StartEpoch Epoch(params string[] nodes) => new(
