@@ -25,7 +25,8 @@ internal static class BalancerView
         attention.AddRange(all.Where(reports => status.Transition == "settled" && !reports.Exists(one => one.Active))
             .Select(reports => new AttentionReply(
                 cib.Status.Nodes.FirstOrDefault(node => node is { IsMember: true, IsProcessUp: false, Expected: "member" }) is { } away
-                    ? $"No running ha daemon has the listen address ({reports[0].Listen}) of balancer {reports[0].Id}. If {away.Name} has it, that host keeps balancing with its last rules, and ignores health checks and drains until ha runs there again."
+                    ? $"No running ha daemon has the listen address ({reports[0].Listen}) of balancer {reports[0].Id}. "
+                        + $"If {away.Name} has it, that host keeps balancing with its last rules, and ignores health checks and drains until ha runs there again."
                     : $"Balancer {reports[0].Id} gets no traffic, because its listen address ({reports[0].Listen}) is not assigned to any node that runs the balancer.",
                 $"ha why {reports[0].Id}")));
         return status with

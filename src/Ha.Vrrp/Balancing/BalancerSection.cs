@@ -60,6 +60,25 @@ internal static class BalancerSection
         }
 
         BalancerReader.CheckTogether(balancers, diagnostics);
+        if (balancers.Exists(balancer => balancer.ServersOf.Length > 0))
+        {
+            CheckNodeAddresses(configuration, diagnostics);
+        }
+    }
+
+    private static void CheckNodeAddresses(Configuration configuration, DiagnosticList diagnostics)
+    {
+        foreach (var node in configuration.Nodes)
+        {
+            if (node.Attributes.EffectiveValue(ClusterServerRules.AddressAttribute) is { } text
+                && text.Split(',', StringSplitOptions.TrimEntries).Any(one => EndpointText.Address(one) is null))
+            {
+                diagnostics.Error(
+                    "HA2011", BalancerReader.PlaceOf(node.Origin),
+                    $"the attribute {ClusterServerRules.AddressAttribute} of node '{node.Name}' has the invalid value '{NameChecks.ForDisplay(text)}'",
+                    "write an IP address, or an IPv4 and an IPv6 address with a comma between them");
+            }
+        }
     }
 
     // Each balancer runs on all nodes, so that its rules are in place before its address arrives.

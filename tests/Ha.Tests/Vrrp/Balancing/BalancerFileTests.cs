@@ -146,6 +146,18 @@ public sealed class BalancerFileTests
         isWarned,
         Cluster(Web + $"resources.vip {{ agent = \"ha:vip\", params.ip = {address} }}").Diagnostics.Any(item => item.Code == "HA2213"));
 
+    [Theory]
+    [InlineData("192.0.2.11, 2001:db8::11", false)]
+    [InlineData("192.0.2.11 2001:db8::11", true)]
+    [InlineData("192.0.2.1e", true)]
+    public void The_address_of_a_node_as_a_server_is_checked(string address, bool isError) => Assert.Equal(
+        isError,
+        ErrorsOf($$"""
+            nodes.n1 { id = 1, attributes.balancer-address = "{{address}}" }
+            resources.site.agent = "ocf:lab:site"
+            balancers.web { listen = "192.0.2.100:80", servers-of = site }
+            """).Contains("balancer-address of node 'n1' has the invalid value", StringComparison.Ordinal));
+
     private static ClusterFile Cluster(string text) =>
         ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
 
