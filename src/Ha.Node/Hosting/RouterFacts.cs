@@ -60,6 +60,9 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     public bool IsActiveHere(string resource) => HostView.IsActive(_node.View.Cib, Self, resource);
 
     /// <inheritdoc/>
+    public bool AwaitsProbeHere(string resource) => HostView.AwaitsProbe(_node.View.Cib, Self, resource);
+
+    /// <inheritdoc/>
     public bool IsPromotedHere(string resource) => HostView.IsPromoted(_node.View.Cib, Self, resource);
 
     /// <inheritdoc/>

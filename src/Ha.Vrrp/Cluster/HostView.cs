@@ -7,7 +7,25 @@ public static class HostView
 {
     /// <summary>Returns true if all primitives of a resource run on the node. Primitives in a promotable clone must be
     /// promoted. A primitive with a pending stop or demote counts as inactive.</summary>
-    public static bool IsActive(Cib cib, string node, string resource)
+    public static bool IsActive(Cib cib, string node, string resource) =>
+        PartsOf(cib, resource) is [_, ..] parts && parts.TrueForAll(part => IsActive(cib, node, part));
+
+    /// <summary>Returns true if only a missing probe keeps a resource from counting as active on the node. A daemon
+    /// restart or a cleanup deletes the history of resources that keep running.</summary>
+    public static bool AwaitsProbe(Cib cib, string node, string resource)
+    {
+        var histories = cib.Status.Find(node)?.History ?? [];
+        bool IsUnprobed(string id) => histories.Where(history => InstanceId.ResourceOf(history.ResourceId) == id)
+            .SelectMany(history => history.Entries)
+            .All(entry => entry is { Status: OperationStatus.Pending, Operation: OperationName.Monitor });
+        return PartsOf(cib, resource).FindAll(part => !IsActive(cib, node, part)) is [_, ..] others
+            && others.TrueForAll(part => IsUnprobed(part.Id));
+    }
+
+    private static bool IsActive(Cib cib, string node, (string Id, bool IsPromotable) part) =>
+        part.IsPromotable ? IsPromoted(cib, node, part.Id) : IsRunning(cib, node, part.Id);
+
+    private static List<(string Id, bool IsPromotable)> PartsOf(Cib cib, string resource)
     {
         var parts = new List<(string Id, bool IsPromotable)>();
         foreach (var top in cib.Configuration.Resources)
@@ -15,8 +33,7 @@ public static class HostView
             Collect(top, resource, top.Id == resource, isPromotable: false, parts);
         }
 
-        return parts.Count > 0 && parts.All(part =>
-            part.IsPromotable ? IsPromoted(cib, node, part.Id) : IsRunning(cib, node, part.Id));
+        return parts;
     }
 
     /// <summary>Returns true if an instance of the primitive is promoted on the node.</summary>

@@ -25,10 +25,13 @@ internal sealed class RouterReconciler(
     // How long the role must be unchanged before it is published as a node attribute. The attribute is only for
     // display, so its update can wait until a move has finished.
     private static readonly TimeSpan s_quiet = TimeSpan.FromMilliseconds(400);
+    // How long a resource that is being probed again keeps its last known state.
+    private static readonly TimeSpan s_probeLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_never = TimeSpan.FromDays(-1);
 
     private readonly long _origin = time.GetTimestamp();
     private readonly Dictionary<string, string?> _publishedAttributes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TimeSpan> _lastActiveAt = new(StringComparer.Ordinal);
     private RouterTarget? _applied;
     private RouterStatus? _status;
     private RouterHold _hold;
@@ -60,6 +63,12 @@ internal sealed class RouterReconciler(
         // The probe's result reports the role to the cluster, so no separate report is needed.
         _isReported = status.Role == VirtualRouterRole.Active;
         _seen = status.Role;
+
+        // The process's role shows what the previous daemon knew about the resources that the router depends on.
+        var running = router.Tracks
+            .Where(track => _isReported || (track.Weight is null && status.Role == VirtualRouterRole.Backup))
+            .Select(track => track.ResourceId).Concat(_isReported ? [router.BoundTo] : []);
+        running.ToList().ForEach(resource => _lastActiveAt[resource] = Now);
     }
 
     /// <summary>Records a new grant and returns the command that delivers it to the VRRP process.</summary>
@@ -143,14 +152,30 @@ internal sealed class RouterReconciler(
             Role = role,
             Rank = order.Contains(facts.Self) ? order.TakeWhile(node => node != facts.Self).Count() + 1 : 0,
             Candidates = order.Count,
-            IsBoundHere = router.BoundTo.Length > 0 && facts.IsActiveHere(router.BoundTo),
-            Tracked = router.Tracks.Select(track => facts.IsActiveHere(track.ResourceId)).ToValueList(),
+            IsBoundHere = router.BoundTo.Length > 0 && IsActiveHere(router.BoundTo),
+            Tracked = router.Tracks.Select(track => IsActiveHere(track.ResourceId)).ToValueList(),
             IsForeignActive = router.HasForeignPeers && role == VirtualRouterRole.Backup && IsForeign(_status),
             HasListened = !router.HasForeignPeers || _status is { ActivePeer.Length: > 0 }
                 || Now - _begunAt > (router.Router.DownAfter + 1) * router.Router.Interval,
             HasGrant = _grantNumber > 0,
             IsHeldHere = _hold.IsHeld(Now),
         };
+    }
+
+    // The CIB can change between the two queries, so the missing probe is checked on both sides.
+    private bool IsActiveHere(string resource)
+    {
+        var wasUnprobed = facts.AwaitsProbeHere(resource);
+        if (facts.IsActiveHere(resource))
+        {
+            _lastActiveAt[resource] = Now;
+        }
+        else if (!wasUnprobed && !facts.AwaitsProbeHere(resource))
+        {
+            _lastActiveAt.Remove(resource);
+        }
+
+        return _lastActiveAt.TryGetValue(resource, out var at) && Now - at < s_probeLimit;
     }
 
     // Records a role change that the process made on its own.

@@ -29,6 +29,9 @@ public interface IRouterFacts
     /// promoted on it.</summary>
     bool IsActiveHere(string resource);
 
+    /// <summary>Returns true if the resource's state on this node is unknown until it has been probed.</summary>
+    bool AwaitsProbeHere(string resource);
+
     /// <summary>True if the committed state shows an instance of the resource promoted on this node.</summary>
     bool IsPromotedHere(string resource);
 

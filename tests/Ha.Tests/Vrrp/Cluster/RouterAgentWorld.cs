@@ -58,6 +58,10 @@ internal sealed class RouterAgentWorld : IRouterFacts, IDisposable
         }
     }
 
+    public bool AwaitsProbeHere(string resource) => IsProbing;
+
+    public bool IsProbing { get; set; }
+
     public bool IsPromotedHere(string resource) => IsPromoted;
 
     public string? Attribute(string node, string name)
