@@ -191,7 +191,9 @@ public sealed class VrrpLink : IDisposable
                 && _loop.Snapshot(index).Role == VirtualRouterRole.Active
                 && _loop.Enqueue(index, VirtualRouterEvent.Of(VirtualRouterEventKind.Yield)))
             {
-                limit = Math.Max(limit, LinkClock.Now + VirtualRouterTimes.HandoverTimeoutNs(settings, 0));
+                // The router's own timeout starts later, and must expire first so that it becomes a backup.
+                var timeout = VirtualRouterTimes.HandoverTimeoutNs(settings, 0) + LinkClock.Second;
+                limit = Math.Max(limit, LinkClock.Now + timeout);
             }
         }
 
