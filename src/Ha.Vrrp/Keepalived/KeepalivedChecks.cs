@@ -140,29 +140,36 @@ internal static class KeepalivedChecks
         }
     }
 
-    // Checks are run without a shell, so a command with shell operators is wrapped in /bin/sh -c. The common "killall
-    // -0 NAME" and "pidof NAME" scripts become built-in process checks.
+    /// <summary>Returns the command of a check. Checks are run without a shell, so a command with shell operators is
+    /// wrapped in /bin/sh -c.</summary>
+    public static HoconValue CommandOf(KeepalivedFile file, KeepalivedStatement statement)
+    {
+        var words = KeepalivedTokenizer.OfCommand(statement.Value);
+        if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
+            || words.Any(word => word is "&&" or "||" or ">>" or "2>") || words is [['<' or '>', ..], ..])
+        {
+            file.LoseAt(statement, $"the command of this '{statement.Name}' line uses shell syntax, so ha runs it with /bin/sh -c; keepalived 2.2 uses no shell and treats operators such as && as plain arguments, "
+                + "so results may differ; put the command in an executable file, and give that file's path instead");
+            return KeepalivedFile.Texts(["/bin/sh", "-c", statement.Value]);
+        }
+
+        return KeepalivedFile.Texts(KeepalivedFile.Command(statement.Value));
+    }
+
+    // The common "killall -0 NAME" and "pidof NAME" scripts become built-in process checks.
     private static void TakeCommand(
         KeepalivedFile file, KeepalivedStatement statement, List<(string, HoconValue)> check)
     {
         // As in keepalived, an unquoted script consists of its first word only.
-        var text = statement.Value;
-        var words = KeepalivedTokenizer.OfCommand(text);
+        var words = KeepalivedTokenizer.OfCommand(statement.Value);
         if (ProcessOf(words) is { } process)
         {
             file.NoteAt(statement, $"the command of this 'script' line is no longer run; it was converted to a built-in check that passes while a process named {process} is running");
             Add(check, "process", HoconWriter.Text(process));
         }
-        else if (words.Any(word => word is [var letter] && ShellOperators.Contains(letter, StringComparison.Ordinal))
-            || words.Any(word => word is "&&" or "||" or ">>" or "2>") || words is [['<' or '>', ..], ..])
-        {
-            file.LoseAt(statement, "the command of this 'script' line uses shell syntax, so ha runs it with /bin/sh -c; keepalived 2.2 uses no shell and treats operators such as && as plain arguments, "
-                + "so results may differ; put the command in an executable file, and give that file's path instead");
-            Add(check, "command", KeepalivedFile.Texts(["/bin/sh", "-c", text]));
-        }
         else if (words.Count > 0)
         {
-            Add(check, "command", KeepalivedFile.Texts(KeepalivedFile.Command(text)));
+            Add(check, "command", CommandOf(file, statement));
         }
         else
         {

@@ -45,7 +45,8 @@ internal static class KeepalivedServerCheck
             entries.Add(("port", HoconWriter.Text(checkedPort)));
         }
 
-        var retries = Setting("retry", "nb_get_retry") is { } retry && file.Number(retry, retry.Value, 0, 999) is HoconScalar count
+        var retries = RetryOf(file, checker, server, service) is { } retry
+            && file.Number(retry, retry.Value, 0, 999) is HoconScalar count
             ? int.Parse(count.Text, CultureInfo.InvariantCulture) : isScript ? 0 : 1;
         var interval = Seconds("60s", "delay_loop");
         entries.Add(("interval", interval));
@@ -68,10 +69,33 @@ internal static class KeepalivedServerCheck
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
+    // Only a checker's own retry may be 0.
+    private static KeepalivedStatement? RetryOf(
+        KeepalivedFile file, KeepalivedStatement checker, params KeepalivedStatement[] outer)
+    {
+        var inherited = outer.Select(block => Last(block, "retry", "nb_get_retry")).OfType<KeepalivedStatement>()
+            .ToLookup(retry => retry.Value == "0");
+        foreach (var retry in inherited[true])
+        {
+            file.NoteOnce(retry, "0 was skipped; keepalived ignores it too, except inside a checker");
+        }
+
+        return Last(checker, "retry", "nb_get_retry") ?? inherited[false].FirstOrDefault();
+    }
+
+    private static bool HasPath(KeepalivedStatement url) => Last(url, "path") is not null;
+
     // A server has one check here, so the most thorough of its checkers is imported.
     private static KeepalivedStatement? CheckerOf(KeepalivedFile file, KeepalivedStatement server)
     {
-        var statements = server.Block ?? [];
+        var byUse = (server.Block ?? []).ToLookup(one => one.Name is not ("HTTP_GET" or "SSL_GET")
+            || (one.Block ?? []).Any(url => url.Name == "url" && HasPath(url)));
+        foreach (var ignored in byUse[false])
+        {
+            file.Note(ignored, "was skipped, because it has no url with a path; keepalived ignores it too");
+        }
+
+        var statements = byUse[true].ToList();
         var checker = s_supported.SelectMany(name => statements.Where(one => one.Name == name)).FirstOrDefault();
         if (checker is { Name: "MISC_CHECK" } && Last(checker, "misc_path") is not { Value.Length: > 0 })
         {
@@ -114,7 +138,8 @@ internal static class KeepalivedServerCheck
         var user = Last(checker, "user") is { } own ? KeepalivedFile.Account(own) : file.ScriptUser;
         return
         [
-            ("command", KeepalivedFile.Texts(KeepalivedFile.Command(Last(checker, "misc_path")?.Value ?? ""))),
+            ("command", Last(checker, "misc_path") is { } path
+                ? KeepalivedChecks.CommandOf(file, path) : KeepalivedFile.Texts([])),
             ("user", user.Length > 0 ? HoconWriter.Text(user) : null),
         ];
     }
@@ -122,13 +147,13 @@ internal static class KeepalivedServerCheck
     private static List<(string Name, HoconValue? Value)> HttpOf(
         KeepalivedFile file, KeepalivedStatement checker, KeepalivedStatement? host)
     {
-        var urls = (checker.Block ?? []).Where(statement => statement.Name == "url").ToList();
+        var urls = (checker.Block ?? []).Where(statement => statement.Name == "url" && HasPath(statement)).ToList();
         foreach (var other in urls.Skip(1))
         {
             file.Lose(other, "was skipped, because a check requests only one URL (the first); to test several URLs, use a script");
         }
 
-        var url = urls.FirstOrDefault() ?? checker with { Block = [] };
+        var url = urls[0];
         foreach (var statement in (url.Block ?? []).Where(one => one.Name is not ("path" or "status_code" or "virtualhost")))
         {
             file.Lose(statement, "was skipped, because an HTTP check tests only the status code; to test the content, use a script");
@@ -136,7 +161,7 @@ internal static class KeepalivedServerCheck
 
         return
         [
-            ("http", HoconWriter.Text(Last(url, "path")?.Value ?? "/")),
+            ("http", HoconWriter.Text(Last(url, "path")!.Value)),
             ("tls", checker.Name == "SSL_GET" ? HoconWriter.Text("true") : null),
             ("host", (Last(url, "virtualhost") ?? host) is { } name ? HoconWriter.Text(name.Value) : null),
             ("status", Last(url, "status_code") is { } codes ? KeepalivedFile.Texts(codes.Words.Skip(1)) : null),

@@ -53,7 +53,7 @@ internal static class KeepalivedVirtualServer
                 ("listen", HoconWriter.Text($"{listen}/{transport}")),
                 ("forward", HoconWriter.Text(method == "DR" ? "direct" : "nat")),
                 .. settings,
-                .. FallbackOf(file, block, listen, method),
+                .. FallbackOf(file, block, listen, method, servers),
                 .. WithSharedCheck(servers),
             ])));
         }
@@ -197,9 +197,21 @@ internal static class KeepalivedVirtualServer
     }
 
     private static IEnumerable<(string, HoconValue)> FallbackOf(
-        KeepalivedFile file, KeepalivedStatement block, IPEndPoint listen, string method) =>
-        Last(block, "sorry_server") is { } sorry && TargetOf(file, sorry, listen, method) is { } target
-            ? [("fallback", HoconWriter.Text(target.ToString()))] : [];
+        KeepalivedFile file, KeepalivedStatement block, IPEndPoint listen, string method, List<ImportedServer> servers)
+    {
+        if (Last(block, "sorry_server") is not { } sorry || TargetOf(file, sorry, listen, method) is not { } target)
+        {
+            return [];
+        }
+
+        if (servers.Exists(server => server.Name == NameOf(target)))
+        {
+            file.LoseOnce(sorry, $"{sorry.Value} was skipped, because it is also a real_server; while all checks fail, ha refuses new connections");
+            return [];
+        }
+
+        return [("fallback", HoconWriter.Text(target.ToString()))];
+    }
 
     private static IPEndPoint? TargetOf(
         KeepalivedFile file, KeepalivedStatement server, IPEndPoint listen, string method)

@@ -90,8 +90,10 @@ public sealed class VirtualServerImportTests
     [InlineData("192.0.2.100 80", "", "uthreshold 5", "uthreshold is not supported")]
     [InlineData("192.0.2.100 80", "", "notify_down /bin/true", "notify_down is not supported")]
     [InlineData("192.0.2.100 80", "", "SMTP_CHECK { ; }", "SMTP_CHECK is not supported")]
-    [InlineData("192.0.2.100 80", "", "TCP_CHECK { ; } ; HTTP_GET { ; }", "TCP_CHECK was skipped, because ha supports only one check per real_server")]
-    [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; digest 00 ; } ; }", "digest was skipped")]
+    [InlineData("192.0.2.100 80", "", "TCP_CHECK { ; } ; HTTP_GET { ; url { ; path / ; } ; }", "TCP_CHECK was skipped, because ha supports only one check per real_server")]
+    [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; path / ; digest 00 ; } ; }", "digest was skipped")]
+    [InlineData("192.0.2.100 80", "sorry_server 192.0.2.21 80", "", "it is also a real_server")]
+    [InlineData("192.0.2.100 80", "", "MISC_CHECK { ; misc_path \"/a | /b\" ; }", "'misc_path' line uses shell syntax")]
     [InlineData("192.0.2.100 80", "", "MISC_CHECK { ; misc_path /a ; misc_dynamic ; }", "misc_dynamic is not supported")]
     [InlineData("192.0.2.100 80", "", "HTTP_GET { ; url { ; path \"/a b\" ; } ; }", "virtual_server 192.0.2.100 gives an invalid configuration")]
     public void What_cannot_be_done_is_a_problem_that_names_it(
@@ -143,6 +145,19 @@ public sealed class VirtualServerImportTests
         var result = With("SMTP_CHECK { ; helo_name lb.test");
         Assert.Single(result.Problems);
         Assert.Equal(With("TCP_CHECK {").Text, result.Text);
+    }
+
+    [Theory]
+    [InlineData("HTTP_GET { ; connect_timeout 3 ; }", "enabled = false")]
+    [InlineData("SSL_GET { ; url { ; status_code 200 ; } ; }", "enabled = false")]
+    [InlineData("retry 0 ; TCP_CHECK { ; }", "fall = 2")]
+    [InlineData("retry 0 ; TCP_CHECK { ; retry 0 ; }", "fall = 1")]
+    public void What_keepalived_ignores_is_skipped_with_a_note(string ofServer, string expected)
+    {
+        var result = Import($"virtual_server 192.0.2.100 80 {{ ; real_server 192.0.2.21 80 {{ ; {ofServer} ; }} ; }}");
+        Assert.Empty(result.Problems);
+        Assert.Contains(expected, result.Text, StringComparison.Ordinal);
+        Assert.Single(result.Notes, note => note.Contains("keepalived ignores it too", StringComparison.Ordinal));
     }
 
     [Fact]
