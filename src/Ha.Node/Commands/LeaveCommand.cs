@@ -81,17 +81,36 @@ internal static class LeaveCommand
             : $"{effect} The resources on this host will first move to other nodes.");
     }
 
+    // Returns the exit code if the daemon keeps running.
+    private static async Task<int?> StopInTurn(Invocation call, NodeSettings settings, CancellationToken cancel)
+    {
+        var isStopped = false;
+        try
+        {
+            if (await LeaveTurn.Take(call, settings.Name, cancel) is { Length: > 0 } refusal)
+            {
+                return call.Fail(ExitCode.Refused, refusal);
+            }
+
+            var running = await StopDaemon(call, settings, cancel);
+            isStopped = running.Length == 0;
+            return isStopped ? null : call.Fail(ExitCode.Failed, running);
+        }
+        finally
+        {
+            if (!isStopped)
+            {
+                await LeaveTurn.Withdraw(call, settings.Name);
+            }
+        }
+    }
+
     private static async Task<int> Leave(
         Invocation call, NodeSettings settings, bool isService, CancellationToken cancel)
     {
-        if (await LeaveTurn.Take(call, settings.Name, cancel) is { Length: > 0 } refusal)
+        if (await StopInTurn(call, settings, cancel) is { } failure)
         {
-            return call.Fail(ExitCode.Refused, refusal);
-        }
-
-        if (await StopDaemon(call, settings, cancel) is { Length: > 0 } running)
-        {
-            return call.Fail(ExitCode.Failed, running);
+            return failure;
         }
 
         // The other nodes need a moment to regain quorum.

@@ -9,11 +9,12 @@ namespace Ha.Node.Commands;
 
 /// <summary>Keeps hosts that run <c>ha cluster leave</c> at the same time from ending the quorum.</summary>
 /// <remarks>Each host first announces itself in the CIB, and then checks the quorum without all hosts that have done
-/// so. The last one to announce itself therefore counts all others. A host whose check fails withdraws, and retries
-/// while the others are removed.</remarks>
+/// so. The last one to announce itself therefore counts them all. A host whose check fails withdraws, and retries
+/// while the other nodes are removed.</remarks>
 internal static class LeaveTurn
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan s_withdrawTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Returns empty once this host may stop its daemon, and otherwise the reason why it may not.</summary>
     public static async Task<string> Take(Invocation call, string self, CancellationToken cancel)
@@ -49,6 +50,15 @@ internal static class LeaveTurn
             var pause = TimeSpan.FromMilliseconds(RandomNumberGenerator.GetInt32(1000, 5000));
             await Task.Delay(pause, TimeProvider.System, cancel);
         }
+    }
+
+    /// <summary>Withdraws the announcement of a host whose daemon keeps running.</summary>
+    public static async Task Withdraw(Invocation call, string self)
+    {
+        using var client = call.ConnectForChange();
+        using var limit = new CancellationTokenSource(s_withdrawTimeout, TimeProvider.System);
+        Task withdrawn = Announce(client, self, null, limit.Token);
+        await withdrawn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static async Task<bool> Announce(NodeClient client, string self, string? value, CancellationToken cancel)
