@@ -94,8 +94,8 @@ internal static class ClusterSamples
             foreach (var server in balancer.Servers)
             {
                 snapshot.Add(
-                    ClusterMetrics.BalancerServer, server.State == BalancerServerReport.In, ("balancer", balancer.Id),
-                    ("node", balancer.Node), ("server", server.Name), ("state", server.State));
+                    ClusterMetrics.BalancerServer, balancer.Active && server.State == BalancerServerReport.In,
+                    ("balancer", balancer.Id), ("node", balancer.Node), ("server", server.Name), ("state", server.State));
             }
         }
     }

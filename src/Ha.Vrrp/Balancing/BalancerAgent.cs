@@ -3,6 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Metadata;
+using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Balancing;
 
@@ -17,8 +18,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisp
         Create = around => new BalancerAgent(around),
         CheckFile = BalancerSection.Check,
         Section = BalancerSection.InClusterFile,
-        InspectHost = static (_, _, _) => Task.FromResult<ValueList<HostFinding>>(Nftables.Program is not null ? []
-            : [new HostFinding("HA2182", "load balancing requires the nft command, which is not installed on this host", "install the package nftables on every node")]),
+        InspectHost = static (parameters, _, _) => Task.FromResult(HostFindings(parameters).ToValueList()),
     };
 
     private const string TablePrefix = "ha_lb_";
@@ -82,13 +82,35 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisp
 
             // A probe that finds the table of an earlier daemon adopts it.
             OperationName.Start or OperationName.ReloadAgent or OperationName.Monitor => Outcome(
-                await _running.GetOrAdd(id, _ => new ClusterBalancer(id, table, context)).Runner.Configure(balancer)),
+                await _running.GetOrAdd(id, _ => new ClusterBalancer(id, table, context, IsStray))
+                    .Runner.Configure(balancer)),
             _ => (OcfExit.Unimplemented, $"ha:balancer does not support the action {request.Action}"),
         };
     }
 
     private static (int Code, string Reason) Outcome(string error) =>
         (error.Length == 0 ? OcfExit.Ok : OcfExit.Failed, error);
+
+    private static IEnumerable<HostFinding> HostFindings(ValueMap<string> parameters)
+    {
+        if (Nftables.Program is null)
+        {
+            yield return new HostFinding("HA2182", "load balancing requires the nft command, which is not installed on this host", "install the package nftables on every node");
+        }
+
+        if (BalancerParameters.Read("", parameters).Balancer is { } balancer)
+        {
+            foreach (var problem in ScriptChecks.Of(balancer))
+            {
+                yield return new HostFinding("HA2214", $"the health check would fail for every backend server that uses it: {problem}", "correct check.command, or install the script on every node");
+            }
+        }
+    }
+
+    private bool IsStray(TableName table) => table.Name.StartsWith(TablePrefix, StringComparison.Ordinal)
+        && !_running.Keys.Any(id => TableName.Of(TablePrefix, id) == table.Name)
+        && !BalancerReport.Configured(context.Committed().Configuration)
+            .Any(one => TableName.Of(TablePrefix, one.Id) == table.Name);
 
     private async Task<(int Code, string Reason)> Stop(string id, string table)
     {

@@ -30,6 +30,7 @@ internal sealed class BalancerRunner(
     private readonly CancellationTokenSource _end = new();
     private readonly Channel<bool> _wakes = Channel.CreateBounded<bool>(1);
     private readonly Dictionary<IPEndPoint, ServerWatch> _watches = [];
+    private readonly long _origin = time.GetTimestamp();
     private Balancer? _balancer;
     private Task? _loop;
     private Installed? _installed;
@@ -52,6 +53,9 @@ internal sealed class BalancerRunner(
 
     /// <summary>Called after each update of <see cref="Report"/>.</summary>
     public Action Updated { get; init; } = static () => { };
+
+    /// <summary>Finds the tables of removed balancers.</summary>
+    public required StrayTables Strays { get; init; }
 
     /// <summary>Requests an update soon, because the result of <c>serversOf</c> may have changed.</summary>
     public void Wake() => _wakes.Writer.TryWrite(true);
@@ -135,6 +139,7 @@ internal sealed class BalancerRunner(
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
         var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
         problem = problem.Length == 0 && isActive ? ForwardingProblem(balancer) : problem;
+        problem = problem.Length == 0 ? Strays.Problem() : problem;
         var report = new BalancerReport(
             balancer.Id, host, balancer.ListenText, balancer.ForwardText, isActive,
             _error.Length > 0 ? _error : problem,
@@ -159,7 +164,7 @@ internal sealed class BalancerRunner(
         if (counters.TryGetValue(Ruleset.AssignedCounter, out var assigned)
             && counters.TryGetValue(Ruleset.SentCounter, out var sent))
         {
-            _dropped = DroppedConnections.After(_dropped, assigned, sent, time.GetUtcNow());
+            _dropped = DroppedConnections.After(_dropped, assigned, sent, time.GetElapsedTime(_origin));
         }
 
         return _dropped?.Problem ?? "";

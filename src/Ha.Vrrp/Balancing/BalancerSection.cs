@@ -45,8 +45,16 @@ internal static class BalancerSection
                     Suggestion.For(balancer.ServersOf, ids));
             }
 
-            if (!configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
-                .Any(one => Holds(configuration.WithTemplate(one), balancer.Listen.Address)))
+            if (configuration.Resources.SelectMany(ResourceTree.Of).Where(one => one.Id == balancer.ServersOf)
+                .SelectMany(ResourceTree.PrimitivesOutsideBundles).ToList() is [var other]
+                && (other.IsFencingDevice || other.Agent == BalancerReport.Agent))
+            {
+                diagnostics.Error(
+                    "HA2180", at, $"'{primitive.Id}': servers-of refers to '{balancer.ServersOf}', which is a {(other.IsFencingDevice ? "fence device" : "balancer")}",
+                    "name the resource or clone that serves the requests");
+            }
+
+            if (!HoldersOf(configuration, balancer.Listen.Address).Any())
             {
                 diagnostics.Warning(
                     "HA2213", at, $"no resource has the address {balancer.Listen.Address}, on which the balancer '{primitive.Id}' listens",
@@ -65,6 +73,11 @@ internal static class BalancerSection
             CheckNodeAddresses(configuration, diagnostics);
         }
     }
+
+    /// <summary>Returns the resources that add an address to their node.</summary>
+    public static IEnumerable<Primitive> HoldersOf(Configuration configuration, IPAddress address) => configuration
+        .Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+        .Where(one => Holds(configuration.WithTemplate(one), address));
 
     private static void CheckNodeAddresses(Configuration configuration, DiagnosticList diagnostics)
     {

@@ -4,10 +4,15 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Vrrp.Balancing;
 
-/// <summary>Delays the stop of a resource that a balancer's <c>servers-of</c> names. The directors take the server out
-/// when the stop's intent is committed. The stop runs after they have all reported that, and open requests have had
-/// time to finish.</summary>
-/// <remarks>The wait is limited, and ends at once without quorum. It can therefore never prevent a stop.</remarks>
+/// <summary>Delays the stops that would otherwise fail requests through a balancer.</summary>
+/// <remarks>
+/// <para>The directors take a server out when the intent to stop its resource is committed. The stop runs after they
+/// have all reported that, and open requests have had time to finish.</para>
+/// <para>With direct routing, two more stops wait. The virtual IP waits as long as a server on its node does, because
+/// the next director would not know that server's open requests. The balancer waits until another node has the
+/// address, because clients send to this host until then.</para>
+/// <para>Each wait is limited, and ends at once without quorum. It can therefore never prevent a stop.</para>
+/// </remarks>
 /// <param name="agents">Runs the operations.</param>
 /// <param name="context">The access to the cluster.</param>
 public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext context) : IResourceAgents
@@ -16,21 +21,50 @@ public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext conte
     internal static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
 
     /// <inheritdoc/>
-    public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel) =>
-        request.Action == OperationName.Stop && context.Facts.IsActive
-        && ClusterServerRules.ServedBy(context.Committed(), request.Node, InstanceId.ResourceOf(request.ResourceId))
-            .FindAll(balancer => Reports(balancer).Any()) is [_, ..] balancers
-            ? RunLater(request, balancers, cancel) : agents.Run(request, cancel);
-
-    private IEnumerable<BalancerReport> Reports(Balancer balancer) =>
-        BalancerReport.Published(context.Committed(), balancer.Id);
-
-    private async Task<AgentResult> RunLater(AgentRequest request, List<Balancer> balancers, CancellationToken cancel)
+    public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
-        bool IsOut() => !balancers.SelectMany(Reports).SelectMany(report => report.Servers)
+        if (request.Action is not (OperationName.Stop or OperationName.Demote) || !context.Facts.IsActive)
+        {
+            return agents.Run(request, cancel);
+        }
+
+        var (cib, id) = (context.Committed(), InstanceId.ResourceOf(request.ResourceId));
+        if (request.Agent == BalancerReport.Agent)
+        {
+            return AwaitsDirector(id, request.Node) ? RunAfterHandover(request, id, cancel)
+                : agents.Run(request, cancel);
+        }
+
+        var served = request.Action == OperationName.Stop ? ClusterServerRules.ServedBy(cib, request.Node, id) : [];
+        return served.Union(ClusterServerRules.DrainingAt(cib, request.Node, id))
+            .Where(balancer => Reports(balancer.Id).Any()).ToList() is [_, ..] balancers
+            ? RunAfterDrain(request, balancers, cancel) : agents.Run(request, cancel);
+    }
+
+    private IEnumerable<BalancerReport> Reports(string balancer) =>
+        BalancerReport.Published(context.Committed(), balancer);
+
+    // A balancer that has failed forwards nothing, so it has no reason to wait.
+    private bool AwaitsDirector(string balancer, string node)
+    {
+        var reports = Reports(balancer).ToLookup(report => report.Node == node);
+        return reports[true].Any(own => own is { Forward: "direct", Problem: "" })
+            && reports[false].Any() && !reports[false].Any(other => other.Active);
+    }
+
+    private async Task<AgentResult> RunAfterHandover(AgentRequest request, string balancer, CancellationToken cancel)
+    {
+        await Wait(() => !AwaitsDirector(balancer, request.Node), ReportTimeout, cancel);
+        return await agents.Run(request, cancel);
+    }
+
+    private async Task<AgentResult> RunAfterDrain(
+        AgentRequest request, List<Balancer> balancers, CancellationToken cancel)
+    {
+        bool IsOut() => !balancers.SelectMany(balancer => Reports(balancer.Id)).SelectMany(report => report.Servers)
             .Any(server => server.Name == request.Node && server.State == BalancerServerReport.In);
         var names = string.Join(", ", balancers.Select(one => $"'{one.Id}'"));
-        context.Log($"Waiting to stop {request.ResourceId}, so that the load {(balancers.Count == 1 ? "balancer" : "balancers")} {names} can first stop sending new connections to this node.");
+        context.Log($"Waiting to {request.Action} {request.ResourceId}, so that the load {(balancers.Count == 1 ? "balancer" : "balancers")} {names} can first stop sending new connections to this node.");
         await Wait(IsOut, ReportTimeout, cancel);
         await Wait(static () => false, balancers.Max(balancer => balancer.StopDelay), cancel);
         return await agents.Run(request, cancel);

@@ -16,13 +16,14 @@ internal sealed class ClusterBalancer : IAsyncDisposable
     private readonly Task _loops;
     private List<ServerStatus> _servers = [];
 
-    public ClusterBalancer(string id, string table, AgentContext context)
+    public ClusterBalancer(string id, string table, AgentContext context, Func<TableName, bool> isStray)
     {
         _context = context;
         Runner = new BalancerRunner(
             table, context.Facts.Self, ServersOf, context.Time, (_, text) => context.Log($"{id}: {text}"))
         {
             Updated = () => _updates.Writer.TryWrite(true),
+            Strays = new StrayTables(isStray, context.Time),
         };
         _loops = Task.WhenAll(Task.Run(Follow), Task.Run(() => Publish(BalancerReport.AttributeOf(id))));
     }

@@ -62,6 +62,17 @@ internal static class ClusterServerRules
            select balancer,
     ];
 
+    /// <summary>Returns the direct routing balancers whose address a primitive holds, and whose server on the node is
+    /// being stopped.</summary>
+    public static IEnumerable<Balancer> DrainingAt(Cib cib, string node, string primitive) =>
+        from resource in BalancerReport.Configured(cib.Configuration)
+        let balancer = BalancerParameters.Read(resource).Balancer
+        where balancer is { ServersOf.Length: > 0, Forward: Forwarding.Direct }
+        where StateOn(cib, node, PartsOf(cib.Configuration, balancer.ServersOf), balancer.ServersOf)
+            is (ServerState.Stopping, _)
+        where BalancerSection.HoldersOf(cib.Configuration, balancer.Listen.Address).Any(one => one.Id == primitive)
+        select balancer;
+
     private static List<string> PartsOf(Configuration configuration, string id) =>
     [
         .. configuration.Resources.SelectMany(ResourceTree.Of).Where(resource => resource.Id == id)

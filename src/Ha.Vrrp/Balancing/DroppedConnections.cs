@@ -5,8 +5,8 @@ namespace Ha.Vrrp.Balancing;
 /// <param name="Assigned">The last value of <see cref="Ruleset.AssignedCounter"/>.</param>
 /// <param name="Sent">The last value of <see cref="Ruleset.SentCounter"/>.</param>
 /// <param name="InARow">The number of attempts that were assigned since one was last sent.</param>
-/// <param name="At">The time of the last of them.</param>
-internal sealed record DroppedConnections(long Assigned, long Sent, long InARow, DateTimeOffset At)
+/// <param name="At">The monotonic time of the last of them.</param>
+internal sealed record DroppedConnections(long Assigned, long Sent, long InARow, TimeSpan At)
 {
     // One is too few, because the two counters are not read at the same moment.
     private const int Threshold = 4;
@@ -15,7 +15,7 @@ internal sealed record DroppedConnections(long Assigned, long Sent, long InARow,
     private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(5);
 
     /// <summary>Returns the state after a reading of the counters. They restart when the table is replaced.</summary>
-    public static DroppedConnections After(DroppedConnections? before, long assigned, long sent, DateTimeOffset now) =>
+    public static DroppedConnections After(DroppedConnections? before, long assigned, long sent, TimeSpan now) =>
         before is null || sent != before.Sent || assigned < before.Assigned || now - before.At > s_memory
             ? new DroppedConnections(assigned, sent, 0, now)
             : assigned == before.Assigned ? before

@@ -21,6 +21,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
     // The drained servers, one BALANCER/SERVER on each line. The file also shows that tables may exist.
     private readonly string _drainedFile = $"{control}.drained";
     private volatile HashSet<string> _drained = [];
+    private volatile List<string> _tables = [];
     private BalancerControl? _control;
 
     /// <summary>True if there may be tables to remove.</summary>
@@ -48,6 +49,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
 
         await StopRunners(id => balancers.All(balancer => balancer.Id != id));
         var tables = balancers.Select(balancer => TableName.Of(_prefix, balancer.Id)).ToList();
+        _tables = [.. _tables.Union(tables)];
         var saved = Save([.. _drained.Intersect(balancers.SelectMany(
             balancer => balancer.Servers.Select(server => KeyOf(balancer.Id, server.Name))))]);
         var errors = await Task.WhenAll(balancers.Select(async balancer =>
@@ -55,6 +57,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
 
         // Last, so that a renamed balancer has rules at all times.
         var removed = Nftables.Delete(table => IsOurs(table) && !tables.Contains(table.Name));
+        _tables = tables;
         return [.. errors.Append(saved).Append(removed).Where(error => error.Length > 0)];
     });
 
@@ -99,7 +102,10 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         balancer => balancer.Servers.Select(server =>
             ServerRules.WithDrain(new ServerStatus(server), _drained.Contains(KeyOf(id, server.Name)))),
         TimeProvider.System,
-        (isWarning, text) => log.Write(isWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, $"balancer {id}", text)));
+        (isWarning, text) => log.Write(isWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, $"balancer {id}", text))
+    {
+        Strays = new StrayTables(table => IsOurs(table) && !_tables.Contains(table.Name), TimeProvider.System),
+    });
 
     private async Task StopRunners(Func<string, bool> matches)
     {

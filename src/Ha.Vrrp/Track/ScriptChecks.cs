@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
@@ -24,13 +25,21 @@ public static partial class ScriptChecks
         return
         [
             .. from call in calls
-               let refusal = ScriptAccount.Prepare(call.User, [.. call.Command], out _)
-               let problem = refusal.Length > 0 ? refusal
-                   : WhyNotExecutable(call.Command) ?? UseOfKeepalived(call.Command)
+               let problem = ProblemOf(call.User, call.Command)
                where problem is not null
                select $"{call.Name}: {problem}",
         ];
     }
+
+    /// <summary>Returns why this host cannot run the check scripts of a balancer.</summary>
+    internal static IEnumerable<string> Of(Balancer balancer) => balancer.Servers.Select(server => server.Check)
+        .Append(balancer.ServersOf.Length > 0 ? balancer.Check : null)
+        .Where(check => check is { Command.IsEmpty: false })
+        .Select(check => ProblemOf(check!.User, check.Command)).OfType<string>().Distinct();
+
+    private static string? ProblemOf(string user, IReadOnlyList<string> command) =>
+        ScriptAccount.Prepare(user, [.. command], out _) is [_, ..] refusal ? refusal
+            : WhyNotExecutable(command) ?? UseOfKeepalived(command);
 
     // Scripts that were written for keepalived often stop it to force a failover. That has no effect any more.
     private static string? UseOfKeepalived(IReadOnlyList<string> command)

@@ -51,6 +51,10 @@ public sealed class ClusterBalancerTests
         Assert.Equal("", await cluster.Hosts[2].Run("nft list ruleset"));
         await cluster.Ha("node undrain n3 --wait 2m");
         await cluster.Shows("n1=in n2=in n3=in");
+        await cluster.Ha("node drain n1 --wait 2m");
+        Assert.Equal("", await cluster.Hosts[0].Run("nft list ruleset"));
+        await cluster.Ha("node undrain n1 --wait 2m");
+        await cluster.Shows("n1=in n2=in n3=in");
         await cluster.Ha("balancer drain web n2");
         await cluster.Shows("n1=in n2=drained n3=in");
         Assert.DoesNotContain("n2", await cluster.Lan.Sample(30, s_web, "direct"));
@@ -85,6 +89,12 @@ public sealed class ClusterBalancerTests
         await host.Run("nft flush ruleset");
         await Eventually.TrueAsync(async () => await host.Run("nft list tables") != "");
         Assert.DoesNotContain("stop of web", host.Log, StringComparison.Ordinal);
+
+        await host.Run("nft add table ip ha_lb_old_01234567");
+        await Eventually.TrueAsync(async () => await cluster.Ha("status") is var status
+            && status.Contains("DEGRADED", StringComparison.Ordinal) && status.Contains("ha_lb_old_01234567", StringComparison.Ordinal));
+        await host.Run("nft delete table ip ha_lb_old_01234567");
+        await Eventually.TrueAsync(async () => !(await cluster.Ha("status")).Contains("ha_lb_old", StringComparison.Ordinal));
 
         await cluster.Ha("stop sites --wait 2m");
         await cluster.Shows("n1=stopped");

@@ -6,6 +6,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node;
 using Ha.Node.Api;
+using Ha.Node.Metrics;
 using Ha.Policy;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
@@ -29,7 +30,7 @@ public sealed class ClusterServerTests : IResourceAgents
         resources.site { agent = "ocf:lab:site", op.monitor.interval = 10s }
         clones.sites.of = site
         constraints.location.there { rsc = vip, node = n1, score = 50 }
-        balancers.web { listen = "10.0.0.100:80", servers-of = sites }
+        balancers.web { listen = "10.0.0.100:80", forward = direct, servers-of = sites }
         """;
 
     private readonly PolicyWorld _world = new(0);
@@ -128,6 +129,66 @@ public sealed class ClusterServerTests : IResourceAgents
         Assert.True(Stop(time, cluster).IsCompleted);
     }
 
+    [Fact]
+    public async Task The_address_waits_for_the_open_requests_of_a_server_that_stops_on_its_node()
+    {
+        Do("settle");
+        var (time, cluster) = (new FakeTimeProvider(), new MemoryCluster("n3"));
+        Publish("n1", "in", "stopping");
+        Assert.True(Stop(time, cluster, "vip").IsCompleted);
+        Do("attribute n3 standby on", "begin");
+        Assert.True(Stop(time, cluster, "other").IsCompleted);
+        Assert.InRange(await Elapse(time, Stop(time, cluster, "vip")), TimeSpan.FromSeconds(2), TimeSpan.MaxValue);
+    }
+
+    [Fact]
+    public async Task The_rules_stay_until_another_node_has_the_address()
+    {
+        Do("settle");
+        var (time, cluster) = (new FakeTimeProvider(), new MemoryCluster("n3"));
+        Publish("n3", "in", "in");
+        Assert.True(Stop(time, cluster, "web").IsCompleted);
+        Publish("n2", "in", "in");
+        Assert.InRange(await Elapse(time, Stop(time, cluster, "web")), TimeSpan.FromSeconds(3), TimeSpan.MaxValue);
+
+        var stop = Stop(time, cluster, "web");
+        Assert.False(stop.IsCompleted);
+        Publish("n1", "in", "in");
+        cluster.SetOption("changed", "1");
+        await stop.WaitAsync(Eventually.Limit);
+    }
+
+    [Theory]
+    [InlineData("n1", 1)]
+    [InlineData("n2", 0)]
+    public void The_metric_counts_a_server_as_in_only_on_a_director(string node, double expected)
+    {
+        Do("settle");
+        Publish(node, "in", "drained");
+        var metrics = new MetricsSnapshot();
+        ClusterSamples.AddTo(metrics, View(), PolicyEngine.Plan(_world.Cib, _world.Now), Status());
+        Assert.Equal([expected, 0], metrics.Of(ClusterMetrics.BalancerServer.Name).Select(sample => sample.Value));
+    }
+
+    [Theory]
+    [InlineData("power")]
+    [InlineData("web-clone")]
+    public void Servers_cannot_follow_a_fence_device_or_a_balancer(string id) => Assert.Contains(
+        ClusterFileReader.ReadText($"{File}\nbalancers.web.servers-of = {id}", agents: BuiltInAgents.Catalog.Validation).Diagnostics,
+        item => item.Message.Contains($"refers to '{id}', which is a", StringComparison.Ordinal));
+
+    [Fact]
+    public async Task A_check_script_that_this_host_lacks_gets_a_warning()
+    {
+        var parameters = ValueMap<string>.Of(new Dictionary<string, string>
+        {
+            ["listen"] = "10.0.0.100:80", ["servers_of"] = "sites", ["check"] = "{ command = [/nowhere/check] }",
+        });
+        Assert.Contains(
+            await BalancerAgent.Registration.InspectHost!(parameters, [], CancellationToken.None),
+            finding => finding.Code == "HA2214" && finding.Text.Contains("/nowhere/check", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("in", "in", "HEALTHY", "")]
     [InlineData("in", "drained", "HEALTHY", "")]
@@ -192,8 +253,8 @@ public sealed class ClusterServerTests : IResourceAgents
         RingAddresses = () => [], Routers = null!, RunDirectory = "",
     });
 
-    private Task<AgentResult> Stop(TimeProvider time, MemoryCluster cluster) => Delay(time, cluster).Run(
-        new AgentRequest { Agent = new("ocf", "lab", "site"), ResourceId = "site", Action = "stop", Node = "n3", Timeout = TimeSpan.FromSeconds(20) },
+    private Task<AgentResult> Stop(TimeProvider time, MemoryCluster cluster, string id = "site") => Delay(time, cluster).Run(
+        new AgentRequest { Agent = id == "web" ? BalancerReport.Agent : new("ocf", "lab", id), ResourceId = id, Action = "stop", Node = "n3", Timeout = TimeSpan.FromSeconds(20) },
         CancellationToken.None);
 
     // Publishes the states of the servers n2 and n3. The director is n1.
