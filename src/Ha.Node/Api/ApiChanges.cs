@@ -90,6 +90,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         var query = new ApiQuery(context.Request.Query);
         var expected = query.Number("expectRevision");
         var isDryRun = query.Flag("dryRun");
+        query.RefuseOthers();
         if (query.Error.Length > 0)
         {
             await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error);

@@ -10,6 +10,8 @@ internal sealed class ApiQuery(IQueryCollection query)
     // The largest accepted number: a century in milliseconds, which exceeds any valid duration or Unix timestamp.
     private const long MaxNumber = 100L * 366 * 24 * 3600 * 1000;
 
+    private readonly List<string> _read = [];
+
     /// <summary>The first error, or empty if there is none.</summary>
     public string Error { get; private set; } = "";
 
@@ -48,6 +50,7 @@ internal sealed class ApiQuery(IQueryCollection query)
     /// <summary>Returns a string parameter, or null if it is missing.</summary>
     public string? Text(string name)
     {
+        _read.Add(name);
         var values = query[name];
         if (values.Count > 1)
         {
@@ -55,6 +58,16 @@ internal sealed class ApiQuery(IQueryCollection query)
         }
 
         return values.Count == 0 ? null : values[0];
+    }
+
+    /// <summary>Refuses the parameters that have not been read. A change needs this, because a misspelled dryRun would
+    /// otherwise apply it.</summary>
+    public void RefuseOthers()
+    {
+        foreach (var name in query.Keys.Except(_read, StringComparer.OrdinalIgnoreCase))
+        {
+            Fail($"The query parameter '{UserText.Printable(name)}' is unknown, so nothing was changed. This request accepts {string.Join(" and ", _read)}.");
+        }
     }
 
     private void Fail(string text) => Error = Error.Length == 0 ? text : Error;

@@ -40,6 +40,7 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
     {
         var query = new ApiQuery(context.Request.Query);
         var (expected, isDryRun) = (query.Number("expectRevision"), query.Flag("dryRun"));
+        query.RefuseOthers();
         if (query.Error.Length > 0)
         {
             await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error);

@@ -355,6 +355,8 @@ public sealed class ApiTests : IAsyncLifetime
         using var tried = await _http.PostAsync("/v1/configuration?dryRun=true", new StringContent(text));
         var plan = await Read(tried, ReplyJson.Default.PlanReply);
         Assert.NotEmpty(plan.Changes);
+        using var misspelled = await _http.PostAsync("/v1/configuration?dry-run=true", new StringContent(text));
+        Assert.Equal(HttpStatusCode.BadRequest, misspelled.StatusCode);
         Assert.Empty(_node.Proposed);
 
         using var stale = await _http.PostAsync("/v1/configuration?expectRevision=9", new StringContent(text));

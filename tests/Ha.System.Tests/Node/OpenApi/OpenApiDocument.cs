@@ -49,7 +49,9 @@ internal sealed class OpenApiDocument
             ["description"] = one.Description,
             ["schema"] = OfType(one.Type),
         });
-        var responses = new JsonObject { ["200"] = Response("Success", operation.Replies) };
+        var meaning = operation.Replies.Contains(typeof(ChangeReply))
+            ? "The plan of a dry run, or the result of a change. The change succeeded only if the field outcome is ok" : "Success";
+        var responses = new JsonObject { ["200"] = Response(meaning, operation.Replies) };
         if (operation.Body == "text/plain")
         {
             responses["422"] = Response("The file is invalid", typeof(CheckReply));
