@@ -5,7 +5,7 @@ using Ha.InformationBase.Model;
 namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>Rejects a virtual IP that equals a node's own address. The cluster would remove the address from that node
-/// and make the node unreachable.</summary>
+/// and make the node unreachable. Also warns about an address that two resources have.</summary>
 public static class AddressChecks
 {
     // Maps each standard OCF IP agent to the name of its parameter that holds the IP address.
@@ -17,8 +17,11 @@ public static class AddressChecks
     };
 
     /// <summary>Checks the resources of the standard OCF IP agents against the addresses of all nodes.</summary>
-    internal static void Check(Configuration configuration, DiagnosticList diagnostics) =>
+    internal static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
         Check(configuration, s_parameters, diagnostics);
+        CheckDuplicates(configuration, diagnostics);
+    }
 
     /// <summary>Returns a check that rejects any resource of the given agent whose virtual IP equals a node's own
     /// address.</summary>
@@ -49,6 +52,24 @@ public static class AddressChecks
         from part in ResourceTree.Of(dependent).OfType<Primitive>()
         from address in VirtualAddressesOf(configuration.WithTemplate(part))
         select address;
+
+    // A link-local address may repeat on other links, and one that a rule selects at another site.
+    private static void CheckDuplicates(Configuration configuration, DiagnosticList diagnostics)
+    {
+        var owners = new Dictionary<IPAddress, string>();
+        foreach (var primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Select(configuration.WithTemplate).Where(one => one.Parameters.All(set => set.Rule is null)))
+        {
+            foreach (var address in VirtualAddressesOf(primitive).Distinct()
+                .Where(one => !one.IsIPv6LinkLocal && !owners.TryAdd(one, primitive.Id)))
+            {
+                diagnostics.Warning(
+                    "HA2215", new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column),
+                    $"'{primitive.Id}' and '{owners[address]}' both have the address {address}, so it could be on two nodes at once",
+                    "give each resource its own address");
+            }
+        }
+    }
 
     private static IEnumerable<IPAddress> VirtualAddressesOf(Primitive primitive)
     {

@@ -146,4 +146,17 @@ public sealed class RoutedAddressTests
         Assert.Equal(codes, string.Join(' ', file.Diagnostics.Select(one => one.Code)
             .Where(code => code.StartsWith("HA218", StringComparison.Ordinal))));
     }
+
+    [Theory]
+    [InlineData("ha:vip", "192.0.2.1", "192.0.2.1", true)]
+    [InlineData("ocf:heartbeat:IPaddr2", "2001:db8::1", "2001:DB8:0::1", true)]
+    [InlineData("ha:vip", "192.0.2.1", "192.0.2.2", false)]
+    [InlineData("ha:vip", "fe80::1", "fe80::1", false)]
+    public void An_address_in_two_resources_gets_a_warning(string agent, string first, string second, bool isWarned) => Assert.Equal(
+        isWarned,
+        ClusterFileReader.ReadText(
+            $$"""
+            resources.a { agent = "ha:vip", params.ip = "{{first}}" }
+            resources.b { agent = "{{agent}}", params.ip = "{{second}}" }
+            """, agents: BuiltInAgents.Catalog.Validation).Diagnostics.Any(one => one.Code == "HA2215"));
 }
