@@ -68,7 +68,7 @@ internal static class Requirements
             ?? Unless(File.Exists(Repository.LabProgram), $"needs {Repository.LabProgram}: run the test with ./test NAME"),
         Need.Debian12Hosts => DebianRoot("bookworm", "./test full packages"),
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
-        Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy", "deploy/lab/manual root"),
+        Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy_nftables", "deploy/lab/manual root"),
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
         Need.KernelHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")

@@ -8,12 +8,13 @@ from runner import prepare
 from runner.execute import run_tests
 from runner.lint import lint
 from runner.plan import Plan, UsageError, plan_for
+from runner.progress import Progress
 from runner.queues import run_side_by_side
 from runner.report import Report
 from runner.stage import terminate_commands
 from runner.tiers import LAB_PROJECT, Suite, areas
 
-USAGE = """usage: ./test [NAME | unit | lint | --fast | full [AREA]]
+USAGE = """usage: ./test [NAME | unit | lint | --fast | full [AREA | --resume]]
 
   ./test NAME        Run the tests whose full name contains NAME. Build only their projects.
   ./test unit        Run the unit tests. Needs no root and installs nothing.
@@ -22,6 +23,8 @@ USAGE = """usage: ./test [NAME | unit | lint | --fast | full [AREA]]
   ./test --fast      Run the gate without the package and the lab.
   ./test full        Run the gate and every area. A skipped test counts as a failure.
   ./test full AREA   Run one area: {areas}.
+
+  ./test full --resume continues an interrupted run of the same commit. Finished suites keep their results.
 
 See docs/testing.md."""
 
@@ -36,21 +39,29 @@ def main(arguments: list[str]) -> int:
         print(error, file=sys.stderr)
         return 64
 
+    progress = Progress() if plan.side_by_side else None
+    if plan.resumes and not (progress and progress.load()):
+        print("Cannot resume: the last full run was not of this commit, or files have changed.", file=sys.stderr)
+        print("Run ./test full.", file=sys.stderr)
+        return 64
+
     # A background job inherits SIGINT as ignored, and tests stop their child processes with it. Installing a handler
     # here gives the children the default action again.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     report = Report()
     try:
-        _run(plan, report)
+        _run(plan, report, progress)
     except KeyboardInterrupt:
+        if progress:
+            progress.close()
         terminate_commands()
         print("\nInterrupted.")
         return 130
     return report.finish()
 
 
-def _run(plan: Plan, report: Report) -> None:
+def _run(plan: Plan, report: Report, progress: Progress | None) -> None:
     if plan.lints:
         report.stage("lint", partial(lint, skips_fail=plan.skips_fail))
     if plan.builds and not report.stage("build", partial(prepare.build, targets=plan.builds)):
@@ -59,8 +70,12 @@ def _run(plan: Plan, report: Report) -> None:
     installed: set[str] = set()
     has_package: bool | None = None
 
-    def is_prepared(suite: Suite) -> bool:
+    def prepare_for(suite: Suite) -> bool:
+        """Returns whether the suite is to run."""
         nonlocal has_package
+        if progress and (earlier := progress.finished(suite.name)):
+            report.adopt(earlier)
+            return False
         if plan.installs and suite.tier in prepare.DEBIAN_PACKAGES and suite.tier not in installed:
             installed.add(suite.tier)
             report.stage(f"install for {suite.tier}", partial(prepare.install, tier=suite.tier))
@@ -78,9 +93,9 @@ def _run(plan: Plan, report: Report) -> None:
             repeat_commands=report.repeat_commands,
             skips_fail=plan.skips_fail,
         )
-        report.stage(suite.name, work)
+        report.stage(suite.name, work, progress.record if progress else None)
 
     for suite in plan.suites:
-        if is_prepared(suite):
+        if prepare_for(suite):
             run(suite)
-    run_side_by_side([suite for suite in plan.side_by_side if is_prepared(suite)], run)
+    run_side_by_side([suite for suite in plan.side_by_side if prepare_for(suite)], run)

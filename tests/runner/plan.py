@@ -2,7 +2,7 @@
 
 import os
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from runner import search
 from runner.tiers import LAB_PROJECT, Suite, areas, read_suites
@@ -22,6 +22,7 @@ class Plan:
     installs: bool = False
     packages: bool = False
     skips_fail: bool = False
+    resumes: bool = False
     # These run after the suites, several at a time.
     side_by_side: list[Suite] = field(default_factory=list)
 
@@ -41,11 +42,10 @@ def plan_for(arguments: list[str]) -> Plan:
         case ["unit"]:
             unit = [suite for suite in suites if suite.tier == "unit"]
             return Plan(unit, _projects(unit))
-        case ["full"]:
+        case ["full"] | ["full", "--resume"]:
             rest = [suite for suite in suites if suite not in gate]
-            return Plan(
-                gate, SOLUTION, lints=True, installs=is_root, packages=is_root, skips_fail=True, side_by_side=rest
-            )
+            full = Plan(gate, SOLUTION, lints=True, installs=is_root, packages=is_root, skips_fail=True)
+            return replace(full, side_by_side=rest, resumes=len(arguments) > 1)
         case ["full", area] if area in areas():
             chosen = [suite for suite in suites if suite.tier == f"full/{area}"]
             has_lab = any(suite.project == LAB_PROJECT for suite in chosen)

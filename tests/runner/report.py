@@ -17,7 +17,7 @@ class Report:
         self._start = time.monotonic()
         self._directory = LOGS / f"{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
 
-    def stage(self, name: str, work: Callable[[Stage], None]) -> bool:
+    def stage(self, name: str, work: Callable[[Stage], None], record: Callable[[Stage], None] | None = None) -> bool:
         """Runs one stage. Returns whether it succeeded."""
         print(f"== {name}", flush=True)
         stage = Stage(name, self._directory / re.sub(r"[ /]", "-", name))
@@ -30,12 +30,19 @@ class Report:
             print(error)
             stage.failed += 1
         stage.seconds = time.monotonic() - start
+        if record:
+            record(stage)
         if stage.failed:
             print(f"   logs: {stage.directory.relative_to(ROOT)}")
         else:
             shutil.rmtree(stage.directory)
         print(f"   {name}: {_outcome(stage)} ({stage.seconds:.0f} s)", flush=True)
         return not stage.failed
+
+    def adopt(self, stage: Stage) -> None:
+        """Counts a stage that finished before the run was interrupted."""
+        self._stages.append(stage)
+        print(f"== {stage.name}: {_outcome(stage)} before the interruption", flush=True)
 
     def finish(self) -> int:
         """Prints the summary, and returns the exit status of the run."""
