@@ -306,7 +306,8 @@ internal static class ClusterCommands
         if (!own.Addresses.Any(address => IPAddress.IsLoopback(address) || LocalAddresses.All().Contains(address)))
         {
             return $"The join token is for {name} at {string.Join(", ", own.Addresses)}, but this host does not have that address. "
-                + $"The token is now used up. Run 'ha node add {name}' on a cluster node, and use the new token on the right host.";
+                + $"The token is now used up. Run 'ha node add {name}' on a cluster node, and use the new token on the right host. "
+                + $"If the address is wrong, first correct it there with 'ha node set-address {name}=ADDRESS'.";
         }
 
         var isOwnLog = MemberList.Of(stored) is { } members

@@ -8,7 +8,7 @@ hacluster_repository_key: ""
 
 # This host's node name and cluster address.
 hacluster_name: "{{ inventory_hostname_short }}"
-hacluster_address: "{{ ansible_facts['default_ipv4']['address'] }}"
+hacluster_address: "{{ ansible_facts['default_ipv4']['address'] | default('') }}"
 
 # Set this to true on a host that only votes.
 hacluster_witness: false

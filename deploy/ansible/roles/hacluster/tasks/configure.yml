@@ -27,7 +27,7 @@
         argv: >-
           {{ ['ha', 'secret', 'set', item, '--json'] + ['--dry-run'] * (ansible_check_mode | int)
              + ['--all-nodes'] * ((item in hacluster_local) | int) }}
-        stdin: "{{ hacluster_secrets[item] }}"
+        stdin: "{{ hacluster_secrets[item] | string }}"
       loop: "{{ hacluster_secrets | list }}"
       register: hacluster_secret
       changed_when: hacluster_secret.rc == 0 and (hacluster_secret.stdout | from_json).nodes | selectattr('changed') | list | length > 0
@@ -48,10 +48,17 @@
         - name: Compare the copy with the cluster's configuration
           ansible.builtin.command: ha apply /etc/ha/.ansible.conf --dry-run --exit-code --json
           register: hacluster_preview
-          # HA2047 is an unknown node, which check mode has not added.
+          vars:
+            hacluster_new_name: "'({{ hacluster_newcomers | map(attribute='name') | map('regex_escape') | join('|') }})'"
+            hacluster_errors: "{{ (hacluster_preview.stdout | from_json).diagnostics | selectattr('severity', 'eq', 'error') | list }}"
+            hacluster_unknown_nodes: >-
+              {{ hacluster_errors | selectattr('code', 'in', ['HA2022', 'HA2047'])
+                 | selectattr('message', 'search', hacluster_new_name) | list }}
+          # Check mode has not added the new nodes, so the file may refer to them.
           failed_when: >-
             hacluster_preview.rc not in [0, 10]
-            and not (ansible_check_mode and hacluster_newcomers | length > 0 and 'HA2047' in hacluster_preview.stdout)
+            and not (ansible_check_mode and 'ha/check/1' in hacluster_preview.stdout
+              and hacluster_unknown_nodes | length == hacluster_errors | length)
           changed_when: false
       always:
         - name: Remove the copy

@@ -1,3 +1,6 @@
+- name: Check the variables
+  ansible.builtin.import_tasks: variables.yml
+
 - name: Install the package
   ansible.builtin.import_tasks: install.yml
 

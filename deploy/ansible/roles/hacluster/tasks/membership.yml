@@ -18,6 +18,21 @@
       describes, or stop corosync if the host is in no cluster.
     quiet: true
 
+# A wrong address would enter the cluster's node list before the join fails. The command fails for a host name.
+- name: Find the cluster address on this host
+  ansible.builtin.command:
+    argv: [ip, -oneline, address, show, to, "{{ hacluster_address.split(',')[0] }}"]
+  register: hacluster_found
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Refuse an address that this host does not have
+  ansible.builtin.assert:
+    that: hacluster_nodes_file.stat.exists or hacluster_found.rc != 0 or hacluster_found.stdout | length > 0
+    fail_msg: This host does not have the address {{ hacluster_address }}. Correct hacluster_address.
+    quiet: true
+
 - name: Record this host's membership
   ansible.builtin.set_fact:
     hacluster_node:

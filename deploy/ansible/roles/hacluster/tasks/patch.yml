@@ -11,6 +11,12 @@
   changed_when: true
   ignore_unreachable: "{{ hacluster_patch_reboot | bool }}"
   throttle: 1
+  register: hacluster_patched
+
+- name: Show what the patch would do
+  ansible.builtin.debug:
+    msg: "{{ hacluster_patched.stdout_lines + hacluster_patched.stderr_lines }}"
+  when: ansible_check_mode
 
 - name: Wait until the host is back
   ansible.builtin.wait_for_connection:
