@@ -26,4 +26,14 @@
       ansible.builtin.command:
         cmd: ha cluster join -
         stdin: "{{ (hacluster_invited or (hacluster_added.stdout | from_json).invited)[0].token }}"
-      changed_when: true
+      register: hacluster_join
+      changed_when: hacluster_join.rc == 0
+      failed_when: false
+      no_log: true
+
+    # The previous task hides the token from the host's journal, and so also hides its own error.
+    - name: Check that the host has joined
+      ansible.builtin.assert:
+        that: hacluster_join.rc | default(1) == 0
+        fail_msg: "{{ hacluster_join.stderr | default('ha cluster join did not run.') }}"
+        quiet: true
