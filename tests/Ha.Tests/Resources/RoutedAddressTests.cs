@@ -60,13 +60,41 @@ public sealed class RoutedAddressTests
     [InlineData("""{"paths":[{"sourced":true,"bestpath":{"overall":true},"advertisedTo":{"10.1.0.1":{}}}]}""", true)]
     [InlineData("""{"advertisedTo":{"10.1.0.1":{}},"paths":[{"bestpath":{"overall":true}},{"sourced":true}]}""", false)]
     [InlineData("""{"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""", false)]
+    [InlineData("""{"advertisedTo":{"10.1.0.12":{}},"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""", false)]
     [InlineData("""{"paths":[1],"advertisedTo":7}""", false)]
     [InlineData("% No BGP process is configured", false)]
     [InlineData("", false)]
     public void Only_the_hosts_own_route_counts_as_advertised_by_FRR(string reply, bool isAdvertised)
     {
-        Assert.Equal(isAdvertised, FrrReplies.IsAdvertised(reply));
+        Assert.Equal(isAdvertised, FrrReplies.IsAdvertised(reply, [new BgpSession("10.1.0.1", [], false, false)]));
         Assert.Empty(FrrReplies.Sessions(reply));
+    }
+
+    [Theory]
+    [InlineData("", "", "with 10.1.0.1, so")]
+    [InlineData("10.1.0.1", "any of the listed peers", "with 10.1.0.1, so")]
+    [InlineData("FD00:1:0::12", "", "")]
+    [InlineData("10.9.9.9", "any of the listed peers", "")]
+    public void A_second_peer_does_not_hide_a_lost_router(string peers, string problem, string lost)
+    {
+        var state = new BgpState("FRR", FrrReplies.Sessions("""
+            {"10.1.0.1":{"bgpState":"Active","addressFamilyInfo":{"ipv4Unicast":{}}},
+             "10.1.0.2":{"bgpState":"Idle","adminShutDown":true,"addressFamilyInfo":{"ipv4Unicast":{}}},
+             "fd00:1::1":{"bgpState":"Active","addressFamilyInfo":{"ipv6Unicast":{}}},
+             "fd00:1::12":{"bgpState":"Established","addressFamilyInfo":{"ipv4Unicast":{"updateGroupId":1}}}}
+            """)).Only(peers.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Matches(problem.Length > 0 ? problem : "^$", state.Problem(AddressFamily.InterNetwork));
+        Assert.Matches(lost.Length > 0 ? lost : "^$", state.LostSessions(AddressFamily.InterNetwork));
+    }
+
+    [Fact]
+    public void A_BIRD_session_is_selected_by_name_or_address_and_a_disabled_one_is_not_lost()
+    {
+        var state = new BgpState("BIRD", BirdReplies.Sessions(BirdProtocols, ""));
+        Assert.Equal(["router4", "router6"], state.Only(["10.1.0.1", "router6"]).Sessions.Select(one => one.Name));
+        Assert.Contains("with router6", state.LostSessions(AddressFamily.InterNetworkV6), StringComparison.Ordinal);
+        var disabled = BirdReplies.Sessions(BirdProtocols.Replace("start", "down ", StringComparison.Ordinal), "");
+        Assert.Equal("", new BgpState("BIRD", disabled).LostSessions(AddressFamily.InterNetworkV6));
     }
 
     // Each node is SESSIONS/EXIT-CODE-OF-ITS-PROBE.
@@ -152,11 +180,13 @@ public sealed class RoutedAddressTests
     [InlineData("ocf:heartbeat:IPaddr2", "2001:db8::1", "2001:DB8:0::1", true)]
     [InlineData("ha:vip", "192.0.2.1", "192.0.2.2", false)]
     [InlineData("ha:vip", "fe80::1", "fe80::1", false)]
-    public void An_address_in_two_resources_gets_a_warning(string agent, string first, string second, bool isWarned) => Assert.Equal(
-        isWarned,
-        ClusterFileReader.ReadText(
-            $$"""
+    public void An_address_in_two_resources_gets_a_warning(string agent, string first, string second, bool isWarned)
+    {
+        var text = $$"""
             resources.a { agent = "ha:vip", params.ip = "{{first}}" }
             resources.b { agent = "{{agent}}", params.ip = "{{second}}" }
-            """, agents: BuiltInAgents.Catalog.Validation).Diagnostics.Any(one => one.Code == "HA2215"));
+            """;
+        var file = ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
+        Assert.Equal(isWarned, file.Diagnostics.Any(one => one.Code == "HA2215"));
+    }
 }

@@ -42,6 +42,11 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             },
             new AgentParameter
             {
+                Name = "peers",
+                ShortDescription = "With announce = bgp, the BGP peers of all nodes that carry client traffic, separated by commas: addresses, FRR interface names or BIRD protocol names. Defaults to all peers",
+            },
+            new AgentParameter
+            {
                 Name = "lease", Default = "120s",
                 ShortDescription = "The lifetime (5s to 120s) of the IP address, which the ha daemon keeps renewing. If the daemon hangs or is down, the kernel removes the address when this time is up",
             },
@@ -108,7 +113,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         Routed?.WatchSessions();
         if (code == 0 && Routed is not null && VipParameters.Read(request.Parameters).Parameters is
-            { IsRouted: true, Address: var routed })
+            { IsRouted: true } routed)
         {
             (code, reason) = await Routed.Verify(request, routed, cancel);
         }

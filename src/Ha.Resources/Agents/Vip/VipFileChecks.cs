@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Vip;
 
-/// <summary>Checks the parameters <c>announce</c> and <c>lease</c> of <c>ha:vip</c> in a configuration file.</summary>
+/// <summary>Checks the parameters <c>announce</c>, <c>lease</c> and <c>peers</c> of <c>ha:vip</c> in a file.</summary>
 internal static class VipFileChecks
 {
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
@@ -11,7 +11,7 @@ internal static class VipFileChecks
         foreach (var primitive in VipParameters.PrimitivesOf(configuration))
         {
             var values = primitive.Parameters.EffectiveValues();
-            if (!values.ContainsKey("ip") || (!values.ContainsKey("announce") && !values.ContainsKey("lease")))
+            if (!values.ContainsKey("ip") || !((string[])["announce", "lease", "peers"]).Any(values.ContainsKey))
             {
                 continue;
             }

@@ -18,6 +18,9 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
     // The kernel expires addresses at whole seconds, and a daemon restart takes about two.
     private static readonly TimeSpan s_shortestLease = TimeSpan.FromSeconds(5);
 
+    /// <summary>The BGP peers that carry client traffic; empty if all do.</summary>
+    public IReadOnlyList<string> Peers { get; init; } = [];
+
     /// <summary>Returns the parameters, or else an error message.</summary>
     public static (VipParameters? Parameters, string Error) Read(ValueMap<string> values)
     {
@@ -45,12 +48,14 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
         }
 
         var nic = values.GetValueOrDefault("nic");
+        var peers = values.GetValueOrDefault("peers")?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? [];
         return values.GetValueOrDefault("announce")?.ToLowerInvariant() switch
         {
+            null or "arp" when peers.Length > 0 => (null, "parameter peers applies only to a routed address; remove it, or set announce = bgp"),
             null or "arp" => (new VipParameters(address, prefixText is null ? null : prefix, nic, false, lease), ""),
             "bgp" when prefix != maxPrefix => (null, $"parameter cidr_netmask is {prefix}, but announce = bgp advertises a single address; remove cidr_netmask"),
             "bgp" when address.IsIPv6LinkLocal => (null, $"{address} is a link-local address, which cannot be routed; use a global address"),
-            "bgp" => (new VipParameters(address, maxPrefix, nic ?? RoutedDevice, true, lease), ""),
+            "bgp" => (new VipParameters(address, maxPrefix, nic ?? RoutedDevice, true, lease) { Peers = peers }, ""),
             var other => (null, $"parameter announce is '{SafeText.Of(other)}'; expected arp or bgp"),
         };
     }
@@ -60,12 +65,12 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
         configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(configuration.WithTemplate)
             .Where(primitive => primitive.Agent == VipAgent.Metadata.Agent);
 
-    /// <summary>Returns the addresses that are announced by BGP, with their resources.</summary>
-    public static IEnumerable<(Primitive Resource, IPAddress Address)> RoutedOf(Configuration configuration) =>
+    /// <summary>Returns the resources whose addresses are announced by BGP.</summary>
+    public static IEnumerable<(Primitive Resource, VipParameters Parameters)> RoutedOf(Configuration configuration) =>
         from primitive in PrimitivesOf(configuration)
         let parameters = Read(primitive.Parameters.EffectiveValues()).Parameters
         where parameters is { IsRouted: true }
-        select (primitive, parameters.Address);
+        select (primitive, parameters);
 
     /// <summary>True if the resource is part of a clone. For a routed address, that is anycast.</summary>
     public static bool IsCloned(Configuration configuration, string resource) =>

@@ -23,17 +23,28 @@ internal static partial class BirdReplies
                let neighbor = Neighbor().Match(protocol)
                select new BgpSession(
                    words[0],
-                   [
-                       .. ChannelUp().Matches(protocol).Select(channel => channel.Groups[1].Value == "4"
-                           ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6),
-                   ],
+                   Families(protocol, isUp: true),
                    neighbor.Success && withBfd.Contains(neighbor.Groups[1].Value),
-                   protocol.Split("Neighbor capabilities")[0].Contains("Restart time:", StringComparison.Ordinal)),
+                   protocol.Split("Neighbor capabilities")[0].Contains("Restart time:", StringComparison.Ordinal))
+               {
+                   Address = neighbor.Groups[1].Value,
+                   Configured = Disabled().IsMatch(protocol) ? [] : Families(protocol, isUp: false),
+               },
         ];
     }
 
     /// <summary>True if a reply to <c>show route</c> lists a route without a gateway, as the host's own is.</summary>
     public static bool HasOwnRoute(string routes) => DeviceRoute().IsMatch(routes);
+
+    private static List<AddressFamily> Families(string protocol, bool isUp) =>
+    [
+        .. Channel().Matches(protocol).Where(channel => !isUp || channel.Groups[2].Value == "UP").Select(channel =>
+            channel.Groups[1].Value == "4" ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6),
+    ];
+
+    // A protocol that is enabled but not established has the state "start".
+    [GeneratedRegex(@"\A\S+ +BGP +\S+ +down\b")]
+    private static partial Regex Disabled();
 
     [GeneratedRegex(@"\n(?!0001)\d{4}( [^\n]*)?\n\z")]
     private static partial Regex LastLine();
@@ -44,8 +55,8 @@ internal static partial class BirdReplies
     [GeneratedRegex(@"Neighbor address: +([\da-f.:]+)")]
     private static partial Regex Neighbor();
 
-    [GeneratedRegex(@"Channel ipv([46])\n +State: +UP")]
-    private static partial Regex ChannelUp();
+    [GeneratedRegex(@"Channel ipv([46])\n +State: +(\w+)")]
+    private static partial Regex Channel();
 
     [GeneratedRegex(@"\tdev \S")]
     private static partial Regex DeviceRoute();

@@ -16,31 +16,37 @@ internal static class FrrReplies
            let bfd = Find(neighbor.Value, "peerBfdInfo", "status")
            let mode = Find(neighbor.Value, "gracefulRestartInfo", "localGrMode")
            select new BgpSession(
-               neighbor.Name, isUp ? Families(neighbor.Value) : [],
+               neighbor.Name, isUp ? Families(neighbor.Value, isNegotiated: true) : [],
                bfd.ValueKind == JsonValueKind.String && bfd.ValueEquals("Up"),
                mode.ValueKind == JsonValueKind.String
-                   && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal)),
+                   && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal))
+           {
+               Configured = Find(neighbor.Value, "adminShutDown").ValueKind == JsonValueKind.True
+                   ? [] : Families(neighbor.Value, isNegotiated: false),
+           },
     ];
 
     /// <summary>Parses the reply to <c>show bgp FAMILY unicast PREFIX json</c>. The best path must be the host's own,
     /// because FRR also passes on a route that it has learned from another holder.</summary>
-    public static bool IsAdvertised(string json)
+    public static bool IsAdvertised(string json, IReadOnlyList<BgpSession> sessions)
     {
+        bool HasPeer(JsonElement owner) =>
+            Properties(Find(owner, "advertisedTo")).Any(peer => sessions.Any(session => session.Name == peer.Name));
         var route = Parse(json);
         return Find(route, "paths") is { ValueKind: JsonValueKind.Array } paths && paths.EnumerateArray().Any(path =>
             Find(path, "sourced").ValueKind == JsonValueKind.True
             && Find(path, "bestpath", "overall").ValueKind == JsonValueKind.True
 
             // The list of peers belongs to the route or to the path, depending on FRR's version.
-            && (Properties(Find(route, "advertisedTo")).Any() || Properties(Find(path, "advertisedTo")).Any()));
+            && (HasPeer(route) || HasPeer(path)));
     }
 
     // A family that is activated locally has an update group only if the peer has negotiated it too.
-    private static List<AddressFamily> Families(JsonElement neighbor) =>
+    private static List<AddressFamily> Families(JsonElement neighbor, bool isNegotiated) =>
     [
         .. from family in Properties(Find(neighbor, "addressFamilyInfo"))
            where family.Name is "ipv4Unicast" or "ipv6Unicast"
-               && Find(family.Value, "updateGroupId").ValueKind == JsonValueKind.Number
+               && (!isNegotiated || Find(family.Value, "updateGroupId").ValueKind == JsonValueKind.Number)
            select family.Name == "ipv4Unicast" ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6,
     ];
 

@@ -8,7 +8,18 @@ namespace Ha.Resources.Agents.Vip.Bgp;
 /// <param name="Families">The address families that the session carries now; none unless it is established.</param>
 /// <param name="HasGracefulRestart">True if the host asks the peer to keep its routes when the session fails.</param>
 internal sealed record BgpSession(
-    string Name, IReadOnlyList<AddressFamily> Families, bool HasBfd, bool HasGracefulRestart);
+    string Name, IReadOnlyList<AddressFamily> Families, bool HasBfd, bool HasGracefulRestart)
+{
+    /// <summary>The neighbor's address, if <see cref="Name"/> is something else.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>The families that the session is configured for; none if it is shut down on this host.</summary>
+    public IReadOnlyList<AddressFamily> Configured { get; init; } = [];
+
+    /// <summary>True if the text is the session's name or its neighbor's address.</summary>
+    public bool Is(string peer) => peer == Name || (IPAddress.TryParse(peer, out var wanted)
+        && IPAddress.TryParse(Address.Length > 0 ? Address : Name, out var own) && wanted.Equals(own));
+}
 
 /// <summary>What the host's routing daemon reports.</summary>
 /// <param name="Daemon">FRR or BIRD; empty if neither answers.</param>
@@ -16,12 +27,31 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
 {
     public static readonly BgpState None = new("", []);
 
+    /// <summary>The peers that the sessions were limited to; empty for all.</summary>
+    public IReadOnlyList<string> Peers { get; private init; } = [];
+
+    private string Advice =>
+        $"check it with {(Daemon == "FRR" ? "vtysh -c 'show bgp summary'" : "birdc show protocols")}";
+
+    /// <summary>Keeps the sessions with these peers, or all if the list is empty.</summary>
+    public BgpState Only(IReadOnlyList<string> peers) => peers.Count == 0 ? this
+        : this with { Sessions = [.. Sessions.Where(session => peers.Any(session.Is))], Peers = peers };
+
+    /// <summary>Describes the sessions that should carry the family but do not; empty if there are none. Clients may
+    /// depend on such a session, whatever others are established.</summary>
+    public string LostSessions(AddressFamily family) =>
+        Sessions.Where(one => one.Configured.Contains(family) && !one.Families.Contains(family))
+            .Select(one => SafeText.Of(one.Name)).ToList() is [_, ..] lost
+            ? $"{Daemon} has no established BGP session with {string.Join(", ", lost)}, so some clients may not reach the virtual IP on this node; "
+                + Advice + (Peers.Count == 0 ? ", and list the routers that carry client traffic in the parameter peers" : "")
+            : "";
+
     /// <summary>Returns why no address of the family can be advertised; empty if a session is established.</summary>
     public string Problem(AddressFamily family) =>
         Daemon.Length == 0 ? "neither FRR's bgpd nor BIRD answers on this host; start the routing daemon"
         : Sessions.Any(session => session.Families.Contains(family)) ? ""
-        : $"{Daemon} has no established BGP session for {(family == AddressFamily.InterNetwork ? "IPv4" : "IPv6")}; "
-            + $"check it with {(Daemon == "FRR" ? "vtysh -c 'show bgp summary'" : "birdc show protocols")}";
+        : $"{Daemon} has no established BGP session for {(family == AddressFamily.InterNetwork ? "IPv4" : "IPv6")}"
+            + $"{(Peers.Count == 0 ? "" : $" with any of the listed peers ({SafeText.Of(string.Join(", ", Peers))})")}; {Advice}";
 }
 
 /// <summary>Read-only access to the host's FRR or BIRD. A daemon that does not answer counts as not running.</summary>
@@ -34,6 +64,7 @@ internal interface IRoutingDaemon
 
     Task<BgpState> State(CancellationToken cancel);
 
-    /// <summary>True if the daemon advertises this host's own route for the address to at least one peer.</summary>
+    /// <summary>True if the daemon advertises this host's own route for the address over one of the state's
+    /// sessions.</summary>
     Task<bool> IsAdvertised(BgpState state, IPAddress address, CancellationToken cancel);
 }

@@ -23,12 +23,12 @@ internal sealed class RoutedAddresses(
 
     /// <summary>Returns the result of an operation that has succeeded as far as the kernel is concerned.</summary>
     public async Task<(int Code, string Reason)> Verify(
-        AgentRequest request, IPAddress address, CancellationToken cancel)
+        AgentRequest request, VipParameters vip, CancellationToken cancel)
     {
         var reason = request.Action switch
         {
-            OperationName.Start => await WaitForAdvertisement(request, address, cancel),
-            OperationName.Monitor => await WhyUnadvertised(address, cancel),
+            OperationName.Start => await WaitForAdvertisement(request, vip, cancel),
+            OperationName.Monitor => await WhyUnadvertised(vip, cancel),
             _ => "",
         };
         if (reason.Length == 0 || request.Action == OperationName.Start)
@@ -38,7 +38,7 @@ internal sealed class RoutedAddresses(
         }
 
         var duration = time.GetElapsedTime(_unadvertisedSince.GetOrAdd(request.ResourceId, time.GetTimestamp()));
-        var code = RoutedAddressRules.MonitorCode(duration, IsCloned(request), HasBetterNode(request, address));
+        var code = RoutedAddressRules.MonitorCode(duration, IsCloned(request), HasBetterNode(request, vip.Address));
         return (code, reason);
     }
 
@@ -46,15 +46,15 @@ internal sealed class RoutedAddresses(
 
     // It ends before the operation's timeout, so that the result has a reason. It does not wait for a session that has
     // been down for a while if another node has one.
-    private async Task<string> WaitForAdvertisement(AgentRequest request, IPAddress address, CancellationToken cancel)
+    private async Task<string> WaitForAdvertisement(AgentRequest request, VipParameters vip, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
         for (var pause = s_firstPause; ; pause = pause * 1.5 < s_longestPause ? pause * 1.5 : s_longestPause)
         {
-            var reason = await WhyUnadvertised(address, cancel);
+            var reason = await WhyUnadvertised(vip, cancel);
             if (reason.Length == 0 || time.GetElapsedTime(began) >= request.Timeout * 0.9
-                || (_sessions.WasLostLongAgo(address.AddressFamily) && !IsCloned(request)
-                    && HasBetterNode(request, address)))
+                || (_sessions.WasLostLongAgo(vip.Address.AddressFamily) && !IsCloned(request)
+                    && HasBetterNode(request, vip.Address)))
             {
                 return reason;
             }
@@ -63,9 +63,9 @@ internal sealed class RoutedAddresses(
         }
     }
 
-    private async Task<string> WhyUnadvertised(IPAddress address, CancellationToken cancel)
+    private async Task<string> WhyUnadvertised(VipParameters vip, CancellationToken cancel)
     {
-        var state = await daemon.State(cancel);
+        var (state, address) = ((await daemon.State(cancel)).Only(vip.Peers), vip.Address);
         return state.Problem(address.AddressFamily).Length == 0 && await daemon.IsAdvertised(state, address, cancel)
             ? "" : RoutedAddressRules.WhyUnadvertised(state, address);
     }

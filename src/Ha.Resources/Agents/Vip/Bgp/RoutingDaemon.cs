@@ -35,7 +35,8 @@ internal sealed class RoutingDaemon : IRoutingDaemon
             ? ("ipv4", $"{address}/32") : ("ipv6", $"{address}/128");
         if (state.Daemon == "FRR")
         {
-            return FrrReplies.IsAdvertised(await AskFrr($"show bgp {family} unicast {prefix} json", cancel) ?? "");
+            return FrrReplies.IsAdvertised(
+                await AskFrr($"show bgp {family} unicast {prefix} json", cancel) ?? "", state.Sessions);
         }
 
         foreach (var session in state.Sessions.Where(one => one.Families.Contains(address.AddressFamily)))

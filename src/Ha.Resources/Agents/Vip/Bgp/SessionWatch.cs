@@ -37,16 +37,14 @@ internal sealed class SessionWatch(
     {
         Configuration? seen = null;
 
-        // The first resource of each family, under whose name a problem is shown.
-        var routed = new List<(string Id, AddressFamily Family)>();
+        var routed = new List<RoutedFamily>();
         while (!_end.IsCancellationRequested)
         {
             var changed = routed.Count == 0 && _published.Count == 0 ? facts.NextChange(_end.Token) : null;
             if (committed().Configuration is var now && !ReferenceEquals(now, seen))
             {
                 seen = now;
-                routed = [.. VipParameters.RoutedOf(now).Select(one => (one.Resource.Id, one.Address.AddressFamily))
-                    .DistinctBy(one => one.AddressFamily)];
+                routed = FamiliesOf(now);
             }
 
             await Publish(routed.Count == 0 ? [] : Attributes(routed, await daemon.State(_end.Token)));
@@ -55,11 +53,20 @@ internal sealed class SessionWatch(
         }
     }
 
-    private Dictionary<string, string> Attributes(List<(string Id, AddressFamily Family)> routed, BgpState state)
+    private static List<RoutedFamily> FamiliesOf(Configuration configuration) =>
+    [
+        .. from one in VipParameters.RoutedOf(configuration)
+           group one by one.Parameters.Address.AddressFamily into family
+           select new RoutedFamily(
+               family.First().Resource.Id, family.Key, [.. family.SelectMany(one => one.Parameters.Peers).Distinct()]),
+    ];
+
+    private Dictionary<string, string> Attributes(List<RoutedFamily> routed, BgpState all)
     {
         var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (id, family) in routed)
+        foreach (var (id, family, peers) in routed)
         {
+            var state = all.Only(peers);
             var problem = state.Problem(family);
             if (!_sessions.TryGetValue(family, out var session) || session.IsUp != (problem.Length == 0))
             {
@@ -70,6 +77,10 @@ internal sealed class SessionWatch(
             if (problem.Length > 0 && daemon.IsInstalled)
             {
                 attributes[$"vip-note-{id}"] = $"the virtual IP cannot be advertised over BGP, because {problem}";
+            }
+            else if (state.LostSessions(family) is [_, ..] lost)
+            {
+                attributes[$"vip-note-{id}"] = lost;
             }
         }
 
@@ -96,4 +107,8 @@ internal sealed class SessionWatch(
             }
         }
     }
+
+    /// <param name="Id">The family's first resource, under whose name a problem is shown.</param>
+    /// <param name="Peers">The peers that any of the family's resources lists.</param>
+    private sealed record RoutedFamily(string Id, AddressFamily Family, IReadOnlyList<string> Peers);
 }
