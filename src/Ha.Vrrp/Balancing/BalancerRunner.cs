@@ -138,7 +138,14 @@ internal sealed class BalancerRunner(
         // After an error, the report shows the servers of the rules that are still in effect.
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
         var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
-        problem = problem.Length == 0 && isActive ? ForwardingProblem(balancer) : problem;
+        if (problem.Length == 0 && isActive && ForwardingProblem(balancer) is [_, ..] dropping)
+        {
+            // The rules keep these servers, so that the next connection can show a repair.
+            problem = dropping;
+            shown = shown.ConvertAll(one => one is { State: ServerState.In, IsLocal: false }
+                ? one.Out(ServerState.Failing, "the load balancer's host does not forward its traffic") : one);
+        }
+
         problem = problem.Length == 0 ? Strays.Problem() : problem;
         var report = new BalancerReport(
             balancer.Id, host, balancer.ListenText, balancer.ForwardText, isActive,
@@ -155,19 +162,19 @@ internal sealed class BalancerRunner(
 
     private string ForwardingProblem(Balancer balancer)
     {
-        if (balancer.Forward == Forwarding.Direct || _installed is null)
+        if (_installed is null)
         {
             return "";
         }
 
-        var counters = Nftables.Counters(_installed.Table);
+        var (counters, now) = (Nftables.Counters(_installed.Table), time.GetElapsedTime(_origin));
         if (counters.TryGetValue(Ruleset.AssignedCounter, out var assigned)
-            && counters.TryGetValue(Ruleset.SentCounter, out var sent))
+            && counters.TryGetValue(Ruleset.PassedCounter, out var passed))
         {
-            _dropped = DroppedConnections.After(_dropped, assigned, sent, time.GetElapsedTime(_origin));
+            _dropped = DroppedConnections.After(_dropped, assigned, passed, now);
         }
 
-        return _dropped?.Problem ?? "";
+        return _dropped?.Problem(balancer.Forward, now) ?? "";
     }
 
     private ServerRoute LastRouteOf(Server server) =>
@@ -227,6 +234,9 @@ internal sealed class BalancerRunner(
         else
         {
             _installed = new Installed(name, balancer, servers, ruleset.Script, Nftables.Fingerprint(name));
+
+            // The missing replies may have been those of a server that is out now.
+            _dropped = null;
             if (before is { Fingerprint: not null } && !isIntact)
             {
                 log(true, $"Restored the nftables table {name}, which another program had changed or removed.");

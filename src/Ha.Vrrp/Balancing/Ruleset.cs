@@ -42,9 +42,13 @@ internal sealed class Ruleset
     /// ones are still balanced.</summary>
     public const int SetSize = 131_072;
 
-    /// <summary>The counters of a NAT balancer: the new connections that it assigned to a server on another host, and
-    /// those that were then sent.</summary>
-    public const string AssignedCounter = "assigned", SentCounter = "sent";
+    /// <summary>The counters of the packets that were assigned to a server on another host, and of those that then
+    /// passed this host's firewall. With NAT, only a connection's first packet is assigned, and for TCP only replies
+    /// count as passed.</summary>
+    public const string AssignedCounter = "assigned", PassedCounter = "passed";
+
+    // After the chains of a firewall.
+    private const string Last = "priority 1000000";
 
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
@@ -64,6 +68,7 @@ internal sealed class Ruleset
     {
         (_table, _balancer) = (table, balancer);
         _servers = [.. servers.Where(status => status.Server.Target is not null)];
+        _declarations.AddRange([$"add counter {table} {AssignedCounter}", $"add counter {table} {PassedCounter}"]);
         if (balancer.Forward == Forwarding.Direct)
         {
             AddDirectRouting();
@@ -121,6 +126,8 @@ internal sealed class Ruleset
         var tooBig = _balancer.IsIpv6 ? "icmpv6 type packet-too-big" : "icmp type destination-unreachable icmp code 4";
         Rule("incoming", $"{tooBig} limit rate 1000/second goto path_mtu");
         Chain("path_mtu");
+        Chain("passed", $"type filter hook postrouting {Last}");
+        Rule("passed", $"{Ip} daddr {_balancer.Listen.Address} {Ttl} 1 {ToPort} counter name {PassedCounter}");
         foreach (var status in _servers)
         {
             AddDirectServer(status);
@@ -140,7 +147,7 @@ internal sealed class Ruleset
         var keeps = ServerRules.KeepsFlows(_balancer, status.State);
         Set(flows, $"{AddressType} . inet_service", keeps);
         Rule(chain, $"update @{flows} {{ {Flow} timeout {(_balancer.IsUdp ? UdpFlowSeconds : TcpFlowSeconds)}s }}");
-        Rule(chain, status.IsLocal ? "accept" : $"{send} drop");
+        Rule(chain, status.IsLocal ? "accept" : $"counter name {AssignedCounter} {send} drop");
         if (!keeps)
         {
             return;
@@ -173,8 +180,9 @@ internal sealed class Ruleset
         Chain("nat_postrouting", "type nat hook postrouting priority 90");
         var ours = $"meta l4proto {_balancer.Protocol} ct status dnat ct original {Ip} daddr {_balancer.Listen.Address} "
             + $"ct original proto-dst {_balancer.Listen.Port}";
-        _declarations.AddRange([$"add counter {_table} {AssignedCounter}", $"add counter {_table} {SentCounter}"]);
-        Rule("nat_postrouting", $"{ours} counter name {SentCounter} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
+        Rule("nat_postrouting", $"{ours} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
+        Chain("passed_nat", $"type filter hook forward {Last}");
+        Rule("passed_nat", $"{(_balancer.IsUdp ? "" : "ct direction reply ")}{ours} counter name {PassedCounter}");
         if (_balancer is { Forward: Forwarding.FullNat, IsUdp: false })
         {
             // A connection without a tracking entry cannot continue. Another server may never reset it: its firewall
@@ -184,8 +192,13 @@ internal sealed class Ruleset
 
         foreach (var status in _servers)
         {
-            var count = status.IsLocal ? "" : $"counter name {AssignedCounter} ";
-            Rule(NameOf("to", status.Server), $"meta l4proto {_balancer.Protocol} {count}dnat to {status.Server.Target}");
+            if (!status.IsLocal)
+            {
+                // This host's own connections are not forwarded.
+                Rule(NameOf("to", status.Server), $"fib saddr type != local counter name {AssignedCounter}");
+            }
+
+            Rule(NameOf("to", status.Server), $"meta l4proto {_balancer.Protocol} dnat to {status.Server.Target}");
         }
     }
 

@@ -171,18 +171,20 @@ public sealed class BalancerTrafficTests : IDisposable
     }
 
     [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
-    [InlineData("nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }'", "nft delete table inet f")]
-    [InlineData("echo 0 > /proc/sys/net/ipv4/conf/e0/forwarding", "echo 1 > /proc/sys/net/ipv4/conf/e0/forwarding")]
-    public async Task A_director_that_drops_forwarded_connections_reports_it(string fault, string repair)
+    [InlineData("full-nat", "nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }'", "nft delete table inet f")]
+    [InlineData("full-nat", "echo 0 > /proc/sys/net/ipv4/conf/e0/forwarding", "echo 1 > /proc/sys/net/ipv4/conf/e0/forwarding")]
+    [InlineData("full-nat", "nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }; add rule inet f c tcp dport 80 accept'", "nft add rule inet f c ct status dnat accept")]
+    [InlineData("direct", "nft 'add table inet f; add chain inet f c { type filter hook output priority 0; }; add rule inet f c ct state untracked drop'", "nft insert rule inet f c ct state untracked accept")]
+    public async Task A_director_that_drops_forwarded_connections_reports_it(string forward, string fault, string repair)
     {
         var (director, servers) = await CreateHosts();
         Lan.Serve(servers[0], new IPEndPoint(IPAddress.Any, 80));
         await servers[1].Run("ip addr del 10.66.0.100/32 dev lo");
-        Lan.StartService(director, """balancers.web { listen = "10.66.0.100:80", servers.a.address = 10.66.0.21 }""");
+        Lan.StartService(director, $$"""balancers.web { listen = "10.66.0.100:80", forward = {{forward}}, servers.a.address = 10.66.0.21 }""");
         await Lan.Shows(director, "web", "a=in");
         async Task<bool> IsReported() =>
             (await Lan.Vrrp(director, "balancers")).Out.Contains("did not forward", StringComparison.Ordinal);
-        Assert.Equal(["a"], (await Lan.Sample(10, s_web, "full-nat")).Distinct());
+        Assert.Equal(["a"], (await Lan.Sample(10, s_web, forward)).Distinct());
         Assert.False(await IsReported());
 
         await director.Run(fault);
@@ -191,8 +193,9 @@ public sealed class BalancerTrafficTests : IDisposable
             await servers[1].Run("timeout 0.2 bash -c ': < /dev/tcp/10.66.0.100/80' || true");
             return await IsReported();
         });
+        await Lan.Shows(director, "web", "a=failing");
         await director.Run(repair);
-        Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
+        Assert.Equal(["a"], await Lan.Sample(1, s_web, forward));
         await Eventually.TrueAsync(async () => !await IsReported());
     }
 
