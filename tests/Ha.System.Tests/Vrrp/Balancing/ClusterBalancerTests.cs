@@ -103,6 +103,23 @@ public sealed class ClusterBalancerTests
         Assert.Equal("", await host.Run("nft list ruleset"));
     }
 
+    // Each host has the address on lo, which the router must not take for its own.
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    public async Task A_virtual_router_stops_cleanly_on_a_server_of_direct_routing()
+    {
+        using var cluster = new Cluster();
+        await cluster.Create(1, """
+            cluster { name = t, properties.fencing-enabled = false }
+            resources.gw { agent = "ha:virtual-router", params { vrid = 7, interface = e0, addresses = "10.66.0.100/24" } }
+            clones.gws { of = gw, meta.promotable = true }
+            """);
+        Task<string> Devices() => cluster.Hosts[0].Run("ip -o address show to 10.66.0.100 | cut -d ' ' -f 2 | xargs");
+        await Eventually.EqualAsync("lo e0\n", Devices, () => cluster.Lan.Logs);
+        await cluster.Ha("stop gws --wait 2m");
+        Assert.Equal("lo\n", await Devices());
+        Assert.DoesNotContain("failed", await cluster.Ha("status"), StringComparison.Ordinal);
+    }
+
     private static async Task<HashSet<string>> Load(TestLan lan, CancellationToken end)
     {
         var answers = new HashSet<string>();
@@ -125,7 +142,7 @@ public sealed class ClusterBalancerTests
 
         private string Root => Lan.Folder.Path;
 
-        public async Task Create(int nodes)
+        public async Task Create(int nodes, string config = Config)
         {
             await Lan.Create();
             Lan.Folder.Ocf("site", Agent);
@@ -153,7 +170,7 @@ public sealed class ClusterBalancerTests
                 async () => (int?)JsonNode.Parse(await Ha("status --json"))!["nodesOnline"] == nodes
                     && !(await File.ReadAllTextAsync($"{Root}/n1/nodes.conf")).Contains("votes", StringComparison.Ordinal),
                 details: () => Lan.Logs);
-            await Apply(Config);
+            await Apply(config);
         }
 
         public Task<string> Apply(string config) =>
