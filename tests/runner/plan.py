@@ -8,6 +8,8 @@ from runner import search
 from runner.tiers import LAB_PROJECT, Suite, areas, read_suites
 
 SOLUTION = ["HaCluster.sln"]
+# The packaged fence agents time out when other labs delay their simulated devices.
+RUN_ALONE = ("full/fencing",)
 
 
 class UsageError(Exception):
@@ -43,8 +45,9 @@ def plan_for(arguments: list[str]) -> Plan:
             unit = [suite for suite in suites if suite.tier == "unit"]
             return Plan(unit, _projects(unit))
         case ["full"] | ["full", "--resume"]:
-            rest = [suite for suite in suites if suite not in gate]
-            full = Plan(gate, SOLUTION, lints=True, installs=is_root, packages=is_root, skips_fail=True)
+            first = gate + [suite for suite in suites if suite.tier in RUN_ALONE]
+            rest = [suite for suite in suites if suite not in first]
+            full = Plan(first, SOLUTION, lints=True, installs=is_root, packages=is_root, skips_fail=True)
             return replace(full, side_by_side=rest, resumes=len(arguments) > 1)
         case ["full", area] if area in areas():
             chosen = [suite for suite in suites if suite.tier == f"full/{area}"]
