@@ -96,7 +96,8 @@ internal static class BalancerView
     [
         .. reports.Where(report => report.Active && HasNoServer(report))
             .Select(report => $"Balancer {report.Id} has no backend server in service, and cannot serve new connections to {report.Listen}."
-                + (reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0) is { } better
+                + (reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0)
+                    is { } better
                     ? $" The balancer on {better.Node} has servers in service. Repair {report.Node}, or move the virtual IP with 'ha move RESOURCE --to {better.Node}'." : "")),
         .. reports.Where(report => report.Problem.Length > 0).Select(Problem),
         .. from report in reports

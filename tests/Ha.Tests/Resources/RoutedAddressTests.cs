@@ -71,30 +71,44 @@ public sealed class RoutedAddressTests
     }
 
     [Theory]
-    [InlineData("", "", "with 10.1.0.1, so")]
-    [InlineData("10.1.0.1", "any of the listed peers", "with 10.1.0.1, so")]
-    [InlineData("FD00:1:0::12", "", "")]
-    [InlineData("10.9.9.9", "any of the listed peers", "")]
-    public void A_second_peer_does_not_hide_a_lost_router(string peers, string problem, string lost)
+    [InlineData("", "10.1.0.12", "^$", "with 10.1.0.1, so")]
+    [InlineData("", "fd00:1::12", "no established BGP session for IPv4;", "with 10.1.0.1, so")]
+    [InlineData("10.1.0.1", "10.1.0.12", "any of the listed peers", "with 10.1.0.1, so")]
+    [InlineData("FD00:1:0::12", "fd00:1::12", "^$", "^$")]
+    [InlineData("10.9.9.9", "10.1.0.12", "has none of the peers", "^$")]
+    public void A_second_peer_does_not_hide_a_lost_router(string peers, string node, string problem, string lost)
     {
+        var configuration = new Configuration { Nodes = [new() { Name = "n2", Id = "2", Addresses = [node] }] };
         var state = new BgpState("FRR", FrrReplies.Sessions("""
-            {"10.1.0.1":{"bgpState":"Active","addressFamilyInfo":{"ipv4Unicast":{}}},
-             "10.1.0.2":{"bgpState":"Idle","adminShutDown":true,"addressFamilyInfo":{"ipv4Unicast":{}}},
+            {"10.1.0.1":{"bgpState":"Idle","adminShutDown":true,"addressFamilyInfo":{"ipv4Unicast":{}}},
              "fd00:1::1":{"bgpState":"Active","addressFamilyInfo":{"ipv6Unicast":{}}},
              "fd00:1::12":{"bgpState":"Established","addressFamilyInfo":{"ipv4Unicast":{"updateGroupId":1}}}}
-            """)).Only(peers.Split(' ', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Matches(problem.Length > 0 ? problem : "^$", state.Problem(AddressFamily.InterNetwork));
-        Assert.Matches(lost.Length > 0 ? lost : "^$", state.LostSessions(AddressFamily.InterNetwork));
+            """)).ToRouters(peers.Split(' ', StringSplitOptions.RemoveEmptyEntries), configuration);
+        Assert.Matches(problem, state.Problem(AddressFamily.InterNetwork));
+        Assert.Matches(lost, state.LostSessions(AddressFamily.InterNetwork));
     }
 
     [Fact]
-    public void A_BIRD_session_is_selected_by_name_or_address_and_a_disabled_one_is_not_lost()
+    public void A_BIRD_session_is_selected_by_name_or_address()
     {
         var state = new BgpState("BIRD", BirdReplies.Sessions(BirdProtocols, ""));
-        Assert.Equal(["router4", "router6"], state.Only(["10.1.0.1", "router6"]).Sessions.Select(one => one.Name));
+        Assert.Equal(
+            ["router4", "router6"],
+            state.ToRouters(["10.1.0.1", "router6"], Cib.Empty.Configuration).Sessions.Select(one => one.Name));
         Assert.Contains("with router6", state.LostSessions(AddressFamily.InterNetworkV6), StringComparison.Ordinal);
-        var disabled = BirdReplies.Sessions(BirdProtocols.Replace("start", "down ", StringComparison.Ordinal), "");
-        Assert.Equal("", new BgpState("BIRD", disabled).LostSessions(AddressFamily.InterNetworkV6));
+    }
+
+    [Theory]
+    [InlineData("r2, r1", false)]
+    [InlineData("r1", true)]
+    public void Addresses_with_different_peers_get_a_warning(string peers, bool isWarned)
+    {
+        var text = $$"""
+            resources.a { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp, peers = "r1,r2" } }
+            resources.b { agent = "ha:vip", params { ip = 192.0.2.2, announce = bgp, peers = "{{peers}}" } }
+            """;
+        var file = ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
+        Assert.Equal(isWarned, file.Diagnostics.Any(one => one.Code == "HA2216"));
     }
 
     // Each node is SESSIONS/EXIT-CODE-OF-ITS-PROBE.

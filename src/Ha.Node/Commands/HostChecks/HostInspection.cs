@@ -43,7 +43,8 @@ internal static partial class HostInspection
                 { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { IsRouted: true } vip =>
                     AddressInspection.OfRouted(
                         vip.Address, cloned.Contains(primitive.Id),
-                        (bgp ??= await routing.State(cancel)).Only(vip.Peers), AddressInspection.Subnets()),
+                        (bgp ??= await routing.State(cancel)).ToRouters(vip.Peers, configuration),
+                        AddressInspection.Subnets()),
                 { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { Nic: null } vip =>
                     AddressInspection.OfSubnet(vip.Address, AddressInspection.Subnets())
                         .Concat(AddressInspection.OfCloud(configuration, host)),

@@ -43,7 +43,8 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             new AgentParameter
             {
                 Name = "peers",
-                ShortDescription = "With announce = bgp, the BGP peers of all nodes that carry client traffic, separated by commas: addresses, FRR interface names or BIRD protocol names. Defaults to all peers",
+                ShortDescription = "With announce = bgp, the BGP peers of all nodes that carry client traffic, separated by commas: "
+                    + "addresses, FRR interface names or BIRD protocol names. Defaults to all peers outside the cluster",
             },
             new AgentParameter
             {

@@ -31,6 +31,25 @@ internal static class VipFileChecks
                     "set meta.failure-timeout = 1m");
             }
         }
+
+        CheckPeers(configuration, diagnostics);
+    }
+
+    // A node publishes the state of its sessions once for each IP version.
+    private static void CheckPeers(Configuration configuration, DiagnosticList diagnostics)
+    {
+        foreach (var family in VipParameters.RoutedOf(configuration)
+            .GroupBy(one => one.Parameters.Address.AddressFamily))
+        {
+            var (first, peers) = (family.First().Resource, family.First().Parameters.Peers.ToHashSet());
+            foreach (var (other, _) in family.Where(one => !peers.SetEquals(one.Parameters.Peers)))
+            {
+                diagnostics.Warning(
+                    "HA2216", new Position(other.Origin.File ?? "", other.Origin.Line, other.Origin.Column),
+                    $"'{other.Id}' and '{first.Id}' differ in the parameter peers, so the status may miss a lost BGP session of one of them",
+                    "give all routed addresses of one IP version the same peers");
+            }
+        }
     }
 
     private static bool HasFailureTimeout(Configuration configuration, string id) =>

@@ -175,7 +175,8 @@ public sealed class BalancerTrafficTests : IDisposable
     [InlineData("full-nat", "echo 0 > /proc/sys/net/ipv4/conf/e0/forwarding", "echo 1 > /proc/sys/net/ipv4/conf/e0/forwarding")]
     [InlineData("full-nat", "nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }; add rule inet f c tcp dport 80 accept'", "nft add rule inet f c ct status dnat accept")]
     [InlineData("direct", "nft 'add table inet f; add chain inet f c { type filter hook output priority 0; }; add rule inet f c ct state untracked drop'", "nft insert rule inet f c ct state untracked accept")]
-    public async Task A_director_that_drops_forwarded_connections_reports_it(string forward, string fault, string repair)
+    public async Task A_director_that_drops_forwarded_connections_reports_it(
+        string forward, string fault, string repair)
     {
         var (director, servers) = await CreateHosts();
         Lan.Serve(servers[0], new IPEndPoint(IPAddress.Any, 80));

@@ -28,7 +28,7 @@ internal static partial class BirdReplies
                    protocol.Split("Neighbor capabilities")[0].Contains("Restart time:", StringComparison.Ordinal))
                {
                    Address = neighbor.Groups[1].Value,
-                   Configured = Disabled().IsMatch(protocol) ? [] : Families(protocol, isUp: false),
+                   Configured = Families(protocol, isUp: false),
                },
         ];
     }
@@ -41,10 +41,6 @@ internal static partial class BirdReplies
         .. Channel().Matches(protocol).Where(channel => !isUp || channel.Groups[2].Value == "UP").Select(channel =>
             channel.Groups[1].Value == "4" ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6),
     ];
-
-    // A protocol that is enabled but not established has the state "start".
-    [GeneratedRegex(@"\A\S+ +BGP +\S+ +down\b")]
-    private static partial Regex Disabled();
 
     [GeneratedRegex(@"\n(?!0001)\d{4}( [^\n]*)?\n\z")]
     private static partial Regex LastLine();

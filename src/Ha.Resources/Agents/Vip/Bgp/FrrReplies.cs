@@ -21,8 +21,7 @@ internal static class FrrReplies
                mode.ValueKind == JsonValueKind.String
                    && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal))
            {
-               Configured = Find(neighbor.Value, "adminShutDown").ValueKind == JsonValueKind.True
-                   ? [] : Families(neighbor.Value, isNegotiated: false),
+               Configured = Families(neighbor.Value, isNegotiated: false),
            },
     ];
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Vip.Bgp;
 
@@ -13,7 +14,7 @@ internal sealed record BgpSession(
     /// <summary>The neighbor's address, if <see cref="Name"/> is something else.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>The families that the session is configured for; none if it is shut down on this host.</summary>
+    /// <summary>The families that the session is configured for, even if it is shut down.</summary>
     public IReadOnlyList<AddressFamily> Configured { get; init; } = [];
 
     /// <summary>True if the text is the session's name or its neighbor's address.</summary>
@@ -33,9 +34,21 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
     private string Advice =>
         $"check it with {(Daemon == "FRR" ? "vtysh -c 'show bgp summary'" : "birdc show protocols")}";
 
-    /// <summary>Keeps the sessions with these peers, or all if the list is empty.</summary>
-    public BgpState Only(IReadOnlyList<string> peers) => peers.Count == 0 ? this
-        : this with { Sessions = [.. Sessions.Where(session => peers.Any(session.Is))], Peers = peers };
+    /// <summary>Keeps the sessions that carry client traffic. Those are the ones with the listed peers. Without a list,
+    /// they are the ones with hosts outside the cluster, if there are any.</summary>
+    public BgpState ToRouters(IReadOnlyList<string> peers, Configuration configuration)
+    {
+        if (peers.Count > 0)
+        {
+            return this with { Sessions = [.. Sessions.Where(session => peers.Any(session.Is))], Peers = peers };
+        }
+
+        var nodes = configuration.Nodes.SelectMany(node => node.Addresses)
+            .Concat(MemberList.Of(configuration)?.Members.SelectMany(member => member.Addresses) ?? [])
+            .Where(text => IPAddress.TryParse(text, out _)).ToList();
+        return Sessions.Where(session => !nodes.Exists(session.Is)).ToList() is [_, ..] routers
+            ? this with { Sessions = routers } : this;
+    }
 
     /// <summary>Describes the sessions that should carry the family but do not; empty if there are none. Clients may
     /// depend on such a session, whatever others are established.</summary>
@@ -49,6 +62,7 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
     /// <summary>Returns why no address of the family can be advertised; empty if a session is established.</summary>
     public string Problem(AddressFamily family) =>
         Daemon.Length == 0 ? "neither FRR's bgpd nor BIRD answers on this host; start the routing daemon"
+        : Peers.Count > 0 && Sessions.Count == 0 ? $"{Daemon} on this host has none of the peers that the parameter peers lists ({SafeText.Of(string.Join(", ", Peers))}); correct the list, or configure the peer"
         : Sessions.Any(session => session.Families.Contains(family)) ? ""
         : $"{Daemon} has no established BGP session for {(family == AddressFamily.InterNetwork ? "IPv4" : "IPv6")}"
             + $"{(Peers.Count == 0 ? "" : $" with any of the listed peers ({SafeText.Of(string.Join(", ", Peers))})")}; {Advice}";

@@ -65,7 +65,8 @@ internal sealed class RoutedAddresses(
 
     private async Task<string> WhyUnadvertised(VipParameters vip, CancellationToken cancel)
     {
-        var (state, address) = ((await daemon.State(cancel)).Only(vip.Peers), vip.Address);
+        var state = (await daemon.State(cancel)).ToRouters(vip.Peers, committed().Configuration);
+        var address = vip.Address;
         return state.Problem(address.AddressFamily).Length == 0 && await daemon.IsAdvertised(state, address, cancel)
             ? "" : RoutedAddressRules.WhyUnadvertised(state, address);
     }

@@ -66,7 +66,7 @@ internal sealed class SessionWatch(
         var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (id, family, peers) in routed)
         {
-            var state = all.Only(peers);
+            var state = all.ToRouters(peers, committed().Configuration);
             var problem = state.Problem(family);
             if (!_sessions.TryGetValue(family, out var session) || session.IsUp != (problem.Length == 0))
             {
