@@ -59,6 +59,8 @@ def _environment(stage: Stage) -> dict[str, str]:
         "HA_LAB_LOGS": str(stage.directory / "hosts"),
         "HA_TEST_MYSQL": str(conda.MYSQL.program("mysqld")),
         "HA_TEST_FIRST_SEED": str(_first_seed()),
+        # At the lowest priority, a test host can need more than the default of 90 s to start.
+        "VSTEST_CONNECTION_TIMEOUT": "3600",
     }
     return {name: os.environ.get(name, value) for name, value in defaults.items()}
 

@@ -9,7 +9,7 @@ from runner.execute import run_tests
 from runner.lint import lint
 from runner.plan import Plan, UsageError, plan_for
 from runner.progress import Progress
-from runner.queues import run_side_by_side
+from runner.queues import run_areas
 from runner.report import Report
 from runner.stage import terminate_commands
 from runner.tiers import LAB_PROJECT, Suite, areas
@@ -39,7 +39,7 @@ def main(arguments: list[str]) -> int:
         print(error, file=sys.stderr)
         return 64
 
-    progress = Progress() if plan.side_by_side else None
+    progress = Progress() if plan.areas else None
     if plan.resumes and not (progress and progress.load()):
         print("Cannot resume: the last full run was not of this commit, or files have changed.", file=sys.stderr)
         print("Run ./test full.", file=sys.stderr)
@@ -98,4 +98,4 @@ def _run(plan: Plan, report: Report, progress: Progress | None) -> None:
     for suite in plan.suites:
         if prepare_for(suite):
             run(suite)
-    run_side_by_side([suite for suite in plan.side_by_side if prepare_for(suite)], run)
+    run_areas([suite for suite in plan.areas if prepare_for(suite)], run)

@@ -8,8 +8,6 @@ from runner import search
 from runner.tiers import LAB_PROJECT, Suite, areas, read_suites
 
 SOLUTION = ["HaCluster.sln"]
-# The packaged fence agents time out when other labs delay their simulated devices.
-RUN_ALONE = ("full/fencing",)
 
 
 class UsageError(Exception):
@@ -25,8 +23,8 @@ class Plan:
     packages: bool = False
     skips_fail: bool = False
     resumes: bool = False
-    # These run after the suites, several at a time.
-    side_by_side: list[Suite] = field(default_factory=list)
+    # The suites of the full tier's areas, which run after the others.
+    areas: list[Suite] = field(default_factory=list)
 
 
 def plan_for(arguments: list[str]) -> Plan:
@@ -45,10 +43,9 @@ def plan_for(arguments: list[str]) -> Plan:
             unit = [suite for suite in suites if suite.tier == "unit"]
             return Plan(unit, _projects(unit))
         case ["full"] | ["full", "--resume"]:
-            first = gate + [suite for suite in suites if suite.tier in RUN_ALONE]
-            rest = [suite for suite in suites if suite not in first]
-            full = Plan(first, SOLUTION, lints=True, installs=is_root, packages=is_root, skips_fail=True)
-            return replace(full, side_by_side=rest, resumes=len(arguments) > 1)
+            rest = [suite for suite in suites if suite not in gate]
+            full = Plan(gate, SOLUTION, lints=True, installs=is_root, packages=is_root, skips_fail=True)
+            return replace(full, areas=rest, resumes=len(arguments) > 1)
         case ["full", area] if area in areas():
             chosen = [suite for suite in suites if suite.tier == f"full/{area}"]
             has_lab = any(suite.project == LAB_PROJECT for suite in chosen)
