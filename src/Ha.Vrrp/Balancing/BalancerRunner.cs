@@ -140,10 +140,7 @@ internal sealed class BalancerRunner(
         var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
         if (problem.Length == 0 && isActive && ForwardingProblem(balancer) is [_, ..] dropping)
         {
-            // The rules keep these servers, so that the next connection can show a repair.
-            problem = dropping;
-            shown = shown.ConvertAll(one => one is { State: ServerState.In, IsLocal: false }
-                ? one.Out(ServerState.Failing, "the load balancer's host does not forward its traffic") : one);
+            (problem, shown) = (dropping, ServerRules.ReportedWhileDropping(shown));
         }
 
         problem = problem.Length == 0 ? Strays.Problem() : problem;
