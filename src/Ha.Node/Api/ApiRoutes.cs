@@ -66,9 +66,9 @@ internal sealed class ApiRoutes
             : ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 "Metrics are disabled on this node. Set metrics.listen in node.conf to enable them.")));
-        app.MapPost("/v1/change", _changes.Change);
+        app.MapPost("/v1/change", WithoutQuery(_changes.Change));
         app.MapPost("/v1/configuration", _changes.Configuration);
-        app.MapPost("/v1/tool", RequireViewer(new ApiTools(_node, _changes, Pending).Run));
+        app.MapPost("/v1/tool", RequireViewer(WithoutQuery(new ApiTools(_node, _changes, Pending).Run)));
         app.MapPost("/v1/command", RequireViewer(ApiCommands.Run));
         app.MapGet("/v1/access", RequireViewer(context => ApiServer.Write(
             context,
@@ -78,11 +78,11 @@ internal sealed class ApiRoutes
                 Role = AccessRoles.Name(ApiServer.RoleOf(context, _node.View.Cib.Configuration)),
             },
             ReplyJson.Default.AccessReply)));
-        app.MapPost("/v1/act", RequireViewer(new ActEndpoint(_node, _changes, Now).Run));
+        app.MapPost("/v1/act", RequireViewer(WithoutQuery(new ActEndpoint(_node, _changes, Now).Run)));
         app.MapGet("/v1/configuration", RequireViewer(new ApiClusterFile(_node).Handle));
         app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
         app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));
-        app.MapPost("/v1/hosts", new ApiHosts(_node, _changes, _log).Handle);
+        app.MapPost("/v1/hosts", WithoutQuery(new ApiHosts(_node, _changes, _log).Handle));
         var details = new ApiDetails(_node);
         app.MapGet("/v1/resources/{name}", RequireViewer(details.Resource));
         app.MapGet("/v1/nodes/{name}", RequireViewer(details.Node));
@@ -91,6 +91,14 @@ internal sealed class ApiRoutes
         app.MapGet("/v1/revisions/{revision}/changes", RequireViewer(rollback.Changes));
         app.MapPost("/v1/revisions/{revision}/rollback", RequireViewer(rollback.Rollback));
     }
+
+    // Wraps a handler that makes changes and reads no query. A caller who adds dryRun=true expects no change.
+    private static RequestDelegate WithoutQuery(RequestDelegate answer) => context =>
+        context.Request.Query.Keys.FirstOrDefault() is { } name
+            ? ApiServer.Refuse(
+                context, StatusCodes.Status400BadRequest, ExitCode.Usage,
+                $"The query parameter '{UserText.Printable(name)}' is unknown, so nothing was changed. This request accepts no query parameters. Put a command's options, such as --dry-run, in the body.")
+            : answer(context);
 
     // Wraps a handler so that it requires at least the viewer role.
     private RequestDelegate RequireViewer(RequestDelegate answer) => context =>
