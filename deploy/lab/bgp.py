@@ -51,6 +51,7 @@ class BgpRun:
         self.fail("a cut", "cut")
         self.restart_ha()
         self.lose_routing_daemon()
+        self.lose_export()
         self.lose_router()
         self.anycast()
 
@@ -160,6 +161,25 @@ class BgpRun:
             raise LabError(f"the status does not name the cause:\n{status}")
         self.lab.on(lost, "sh", "-c", f"{self.lab.folder}/{lost}/routing > /dev/null 2>&1")
         self.wait_for_sessions()
+        self.net.ha("n1", "cleanup", "www", "--yes")
+        self.net.expect_state("n1", "HEALTHY")
+
+    def lose_export(self) -> None:
+        """The holder keeps its sessions, but no longer advertises the address."""
+
+        def export(is_on: bool) -> None:
+            if self.daemon == "frr":
+                line = "redistribute connected route-map from-ha" if is_on else "no redistribute connected"
+                commands = ("configure", "router bgp 65010", "address-family ipv4 unicast", line)
+                self.lab.on(lost, "vtysh", *(word for command in commands for word in ("-c", command)))
+            else:
+                self.lab.on(lost, "birdc", "enable" if is_on else "disable", "direct1")
+
+        lost, began = self.holder(), time.monotonic()
+        export(False)
+        self.expect("the loss of the export", other_than=lost)
+        print(f"{self.daemon}: that took {time.monotonic() - began:.0f} s", flush=True)
+        export(True)
         self.net.ha("n1", "cleanup", "www", "--yes")
         self.net.expect_state("n1", "HEALTHY")
 

@@ -56,6 +56,16 @@ public sealed class RoutedAddressTests
         Assert.Equal(code, RoutedAddressRules.MonitorCode(TimeSpan.FromSeconds(seconds), isCloned, hasBetter));
 
     [Theory]
+    [InlineData(null, true, 18)]
+    [InlineData(1, true, 1)]
+    [InlineData(1, false, 18)]
+    [InlineData(3600, true, 18)]
+    public void A_restart_after_a_failure_does_not_delay_the_failover(int? failedAgo, bool hasBetter, int seconds) =>
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds),
+            RoutedAddressRules.StartWait(TimeSpan.FromSeconds(20), failedAgo * TimeSpan.FromSeconds(1), hasBetter));
+
+    [Theory]
     [InlineData("""{"advertisedTo":{"10.1.0.1":{}},"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""", true)]
     [InlineData("""{"paths":[{"sourced":true,"bestpath":{"overall":true},"advertisedTo":{"10.1.0.1":{}}}]}""", true)]
     [InlineData("""{"advertisedTo":{"10.1.0.1":{}},"paths":[{"bestpath":{"overall":true}},{"sourced":true}]}""", false)]

@@ -15,6 +15,11 @@ public static class RoutedAddressRules
     /// into it, and BIRD waits 5 s before it connects.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan s_restartWait = TimeSpan.FromSeconds(1);
+
+    // Covers the stops of the address and its dependents.
+    private static readonly TimeSpan s_recoveryTime = TimeSpan.FromMinutes(5);
+
     // A metric and a MED are unsigned 32-bit numbers.
     private const long HighestMetric = 4_000_000_000;
 
@@ -31,6 +36,15 @@ public static class RoutedAddressRules
     /// address and its dependents, and the failed starts would ban it from every node.</remarks>
     public static int MonitorCode(TimeSpan unadvertisedFor, bool isCloned, bool hasBetterNode) =>
         unadvertisedFor >= Grace && !isCloned && hasBetterNode ? OcfExit.Failed : OcfExit.Degraded;
+
+    /// <summary>Returns how long a start waits for its address to be advertised. The wait ends before the operation's
+    /// timeout, so that the result has a reason.</summary>
+    /// <param name="timeout">The operation's timeout.</param>
+    /// <param name="sinceFailure">The time since the address last failed on this node for lack of an advertisement.
+    /// The scheduler then restarts it in place first, and that attempt must not prolong the outage.</param>
+    /// <param name="hasBetterNode">True if the address could fail over.</param>
+    internal static TimeSpan StartWait(TimeSpan timeout, TimeSpan? sinceFailure, bool hasBetterNode) =>
+        hasBetterNode && sinceFailure < s_recoveryTime && s_restartWait < timeout * 0.9 ? s_restartWait : timeout * 0.9;
 
     /// <summary>True if the node holds a routed address that its last monitor found unadvertised.</summary>
     public static bool IsUnadvertised(Cib cib, string resource, string node) =>

@@ -17,6 +17,9 @@ internal sealed class RoutedAddresses(
     // The timestamp at which a monitor first found each resource's address unadvertised.
     private readonly ConcurrentDictionary<string, long> _unadvertisedSince = new(StringComparer.Ordinal);
 
+    // The timestamp of each resource's last failed monitor, until its next start.
+    private readonly ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
+
     public void WatchSessions() => _sessions.Start();
 
     public uint MetricOf(AgentRequest request) => RoutedAddressRules.Metric(request.IntendedAt, IsCloned(request));
@@ -39,22 +42,28 @@ internal sealed class RoutedAddresses(
 
         var duration = time.GetElapsedTime(_unadvertisedSince.GetOrAdd(request.ResourceId, time.GetTimestamp()));
         var code = RoutedAddressRules.MonitorCode(duration, IsCloned(request), HasBetterNode(request, vip.Address));
+        if (code == OcfExit.Failed)
+        {
+            _failedAt[request.ResourceId] = time.GetTimestamp();
+        }
+
         return (code, reason);
     }
 
     public void Dispose() => _sessions.Dispose();
 
-    // It ends before the operation's timeout, so that the result has a reason. It does not wait for a session that has
-    // been down for a while if another node has one.
+    // It does not wait for a session that has been down for a while if another node has one.
     private async Task<string> WaitForAdvertisement(AgentRequest request, VipParameters vip, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
+        TimeSpan? sinceFailure = _failedAt.TryRemove(request.ResourceId, out var at) ? time.GetElapsedTime(at) : null;
         for (var pause = s_firstPause; ; pause = pause * 1.5 < s_longestPause ? pause * 1.5 : s_longestPause)
         {
             var reason = await WhyUnadvertised(vip, cancel);
-            if (reason.Length == 0 || time.GetElapsedTime(began) >= request.Timeout * 0.9
-                || (_sessions.WasLostLongAgo(vip.Address.AddressFamily) && !IsCloned(request)
-                    && HasBetterNode(request, vip.Address)))
+            var canMove = !IsCloned(request) && HasBetterNode(request, vip.Address);
+            if (reason.Length == 0
+                || time.GetElapsedTime(began) >= RoutedAddressRules.StartWait(request.Timeout, sinceFailure, canMove)
+                || (canMove && _sessions.WasLostLongAgo(vip.Address.AddressFamily)))
             {
                 return reason;
             }
