@@ -31,7 +31,19 @@
       loop: "{{ hacluster_secrets | list }}"
       register: hacluster_secret
       changed_when: hacluster_secret.rc == 0 and (hacluster_secret.stdout | from_json).nodes | selectattr('changed') | list | length > 0
+      failed_when: false
       no_log: true
+
+    # The previous task hides the values, and so also hides its own errors. These do not contain a value.
+    - name: Check that the secrets were accepted
+      vars:
+        hacluster_refused: "{{ hacluster_secret.results | default([]) | rejectattr('rc', 'eq', 0) | list }}"
+      ansible.builtin.assert:
+        that: hacluster_refused | length == 0
+        fail_msg: >-
+          {% for one in hacluster_refused %}The secret '{{ one.item }}' was not set:
+          {{ (one.stdout | from_json).text if 'ha/error/1' in one.stdout else one.stderr or one.stdout }} {% endfor %}
+        quiet: true
 
     # The copy is beside cluster.conf, so that conf.d and includes apply to it. An invalid file replaces nothing.
     - name: Preview the configuration

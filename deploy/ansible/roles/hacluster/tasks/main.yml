@@ -16,3 +16,8 @@
   changed_when: false
   check_mode: false
   when: hacluster_node.is_member
+
+# A host has nodes.conf from its first attempt to join, even if that never succeeded.
+- name: Check that the members are online
+  ansible.builtin.import_tasks: online.yml
+  when: hacluster_node.is_member

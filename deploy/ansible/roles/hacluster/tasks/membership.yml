@@ -90,13 +90,5 @@
         label: "{{ hacluster_newcomer.name }}"
 
     - name: Wait until the new hosts are online
-      ansible.builtin.command: ha status --json
-      register: hacluster_joined
-      changed_when: false
-      until: >-
-        hacluster_joined.rc == 0 and (hacluster_joined.stdout | from_json).coordinator | length > 0
-        and hacluster_name in (hacluster_joined.stdout | from_json).nodes
-          | selectattr('state', 'in', ['online', 'drained', 'maintenance']) | map(attribute='name')
-      retries: 60
-      delay: 2
+      ansible.builtin.import_tasks: online.yml
       when: not hacluster_node.is_member

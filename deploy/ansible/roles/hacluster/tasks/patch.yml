@@ -1,6 +1,10 @@
 - name: Check that the host is reachable
   ansible.builtin.ping:
 
+- name: Record the hosts to patch
+  ansible.builtin.set_fact:
+    hacluster_patch_hosts: "{{ ansible_play_batch }}"
+
 # The cluster itself lets only one node patch at a time, and stops at the first failure.
 - name: Drain the node, patch it and return it to service
   ansible.builtin.command:
@@ -24,6 +28,7 @@
     timeout: 3600
   when: not ansible_check_mode and hacluster_patch_reboot | bool
 
+# A node whose patch has failed stays drained, so the cluster would not become healthy.
 - name: Wait until the cluster is healthy
   ansible.builtin.command: ha status --exit-code
   register: hacluster_health
@@ -31,4 +36,4 @@
   until: hacluster_health.rc == 0
   retries: 360
   delay: 5
-  when: not ansible_check_mode
+  when: not ansible_check_mode and hacluster_patch_hosts | difference(ansible_play_batch) | length == 0

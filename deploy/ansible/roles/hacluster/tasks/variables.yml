@@ -5,10 +5,11 @@
     quiet: true
 
 # Ansible turns the result of a template into a list or dictionary if it has that syntax, and so changes a JSON secret.
+# YAML changes numbers too: 0123 becomes 83.
 - name: Check that the secrets are text
   vars:
     hacluster_not_text: >-
-      {{ hacluster_secrets | dict2items | rejectattr('value', 'string') | rejectattr('value', 'integer')
+      {{ hacluster_secrets | dict2items | rejectattr('value', 'string')
          | rejectattr('value', 'vault_encrypted') | map(attribute='key') | list }}
   ansible.builtin.assert:
     that: hacluster_not_text | length == 0
