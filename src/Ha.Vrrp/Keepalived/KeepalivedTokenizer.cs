@@ -6,10 +6,10 @@ namespace Ha.Vrrp.Keepalived;
 /// <summary>Splits keepalived.conf lines, and the quoted commands of scripts, into words.</summary>
 internal static class KeepalivedTokenizer
 {
-    // Matches the script and notify lines, whose value is a command. Only those lines use shell-style quoting and
-    // escapes.
+    // Matches the script, misc_path and notify lines, whose value is a command. Only those lines use shell-style
+    // quoting and escapes.
     private static readonly Regex s_command = new(
-        @"(^|[\s{])(script|notify|notify_(master|backup|fault|stop|deleted|master_rx_lower_pri|fifo_script))\s",
+        @"(^|[\s{])(script|misc_path|notify|notify_(master|backup|fault|stop|deleted|master_rx_lower_pri|fifo_script))\s",
         RegexOptions.CultureInvariant | RegexOptions.NonBacktracking);
 
     /// <summary>Splits a line into words. Each brace is a separate word.</summary>

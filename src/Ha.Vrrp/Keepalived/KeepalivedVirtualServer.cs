@@ -21,7 +21,7 @@ internal static class KeepalivedVirtualServer
     {
         var forward = Last(block, "lb_kind", "lvs_method");
         var protocol = Last(block, "protocol");
-        var (method, transport) = (forward?.Value.ToUpperInvariant() ?? "NAT", protocol?.Value.ToLowerInvariant() ?? "tcp");
+        var (method, transport) = (forward?.Value.ToUpperInvariant() ?? "NAT", protocol?.Value.ToLowerInvariant() ?? "udp");
         if (method is not ("DR" or "NAT") || transport is not ("tcp" or "udp"))
         {
             var cause = method is "DR" or "NAT" ? protocol! : forward!;
@@ -37,6 +37,11 @@ internal static class KeepalivedVirtualServer
         }
 
         var services = ServicesOf(file, block);
+        if (protocol is null && services.Count > 0)
+        {
+            file.Note(block, $"{block.Value} sets no protocol, so it balances UDP, as in keepalived 2.2; if the service uses TCP, add 'protocol TCP' and import the file again");
+        }
+
         var settings = services.Count == 0 ? [] : SettingsOf(file, block, method);
         foreach (var (index, listen) in services.Index())
         {

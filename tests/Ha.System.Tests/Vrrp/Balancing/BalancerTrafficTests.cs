@@ -250,6 +250,7 @@ public sealed class BalancerTrafficTests : IDisposable
             }
             virtual_server 10.66.0.100 80 {
               lb_kind DR
+              protocol TCP
               real_server 10.66.0.21 80 {
                 TCP_CHECK {
                 }

@@ -10,7 +10,7 @@ public sealed class VirtualServerImportTests
     {
         var result = Import("""
             global_defs { ; script_user nobody ; }
-            virtual_server 192.0.2.100 443 { ; delay_loop 6 ; lb_algo wlc ; lb_kind DR
+            virtual_server 192.0.2.100 443 { ; delay_loop 6 ; lb_algo wlc ; lb_kind DR ; protocol TCP
             persistence_timeout ; virtualhost www.test
             sorry_server 192.0.2.30 443
             real_server 192.0.2.21 8443 { ; weight 3
@@ -138,6 +138,24 @@ public sealed class VirtualServerImportTests
     }
 
     [Fact]
+    public void A_virtual_server_without_a_protocol_balances_UDP_as_in_keepalived()
+    {
+        var result = Import("virtual_server 192.0.2.100 53 { ; real_server 192.0.2.21 53 { ; } ; }");
+        Assert.Equal("listen = \"192.0.2.100:53/udp\"", Assert.Single(Listens(result)));
+        Assert.Contains(result.Notes, note => note.Contains("sets no protocol", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_check_script_keeps_its_quoted_arguments()
+    {
+        var result = Import("""
+            virtual_server 192.0.2.100 80 { ; real_server 192.0.2.21 80 { ; MISC_CHECK {
+            misc_path "/bin/check x \"a b\" y" ; } ; } ; }
+            """);
+        Assert.Contains("command = [/bin/check, x, \"a b\", y]", result.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_server_with_an_SMTP_check_keeps_a_TCP_check()
     {
         static KeepalivedResult With(string checker) => Import(
@@ -172,7 +190,7 @@ public sealed class VirtualServerImportTests
         .Select(line => line.Trim()).Where(line => line.StartsWith("listen", StringComparison.Ordinal));
 
     private static KeepalivedResult ImportGroup(string members, params string[] servers) => Import(
-        $"virtual_server_group web {{ ; {members} ; }} ; virtual_server group web {{ ; "
+        $"virtual_server_group web {{ ; {members} ; }} ; virtual_server group web {{ ; protocol TCP ; "
         + string.Concat(servers.Select(server => $"real_server {server} 80 {{ ; }} ; ")) + "}");
 
     // A semicolon stands for a line break.
