@@ -200,6 +200,19 @@ public sealed class RoutedAddressTests
     }
 
     [Theory]
+    [InlineData("announce = arp", "", true)]
+    [InlineData("announce = arp", "meta.clone-max = 1", false)]
+    [InlineData("announce = bgp", "", false)]
+    [InlineData("nic = lo", "", false)]
+    public void A_clone_of_an_address_that_answers_ARP_is_a_conflict(string parameter, string meta, bool isWarned)
+    {
+        var file = ClusterFileReader.ReadText(
+            $"cluster.name = c\nresources.a {{ agent = \"ha:vip\", params {{ ip = 192.0.2.1, {parameter} }} }}\nclones.b {{ of = a\n{meta} }}",
+            agents: BuiltInAgents.Catalog.Validation);
+        Assert.Equal(isWarned, file.Diagnostics.Any(one => one.Code == "HA2217"));
+    }
+
+    [Theory]
     [InlineData("ha:vip", "192.0.2.1", "192.0.2.1", true)]
     [InlineData("ocf:heartbeat:IPaddr2", "2001:db8::1", "2001:DB8:0::1", true)]
     [InlineData("ha:vip", "192.0.2.1", "192.0.2.2", false)]
