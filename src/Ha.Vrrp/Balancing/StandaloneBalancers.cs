@@ -42,7 +42,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
                 return [];
             }
 
-            _control = new BalancerControl(SocketOf(control), request => Locked(() => Handle(request)));
+            _control = OpenControl();
             _drained = RegularFile.Read(_drainedFile, HoconDocument.MaxBytes, out var read).Length == 0
                 ? [.. BomText.Of(read!.Bytes).Split('\n')] : [];
         }
@@ -77,10 +77,27 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
     }
 
+    /// <summary>Removes the rules left by a restart or a crash, unless another process runs this service.</summary>
+    public async Task RemoveLeftRules()
+    {
+        try
+        {
+            _control = File.Exists(_drainedFile) ? OpenControl() : null;
+        }
+        catch (LinkException)
+        {
+            return;
+        }
+
+        await Stop(keepsRules: false);
+    }
+
     private static string KeyOf(string balancer, string server) => $"{balancer}/{server}";
 
     private static string Answer(string error) =>
         JsonSerializer.Serialize(new VrrpAnswer(error.Length == 0, error), VrrpJson.Default.VrrpAnswer);
+
+    private BalancerControl OpenControl() => new(SocketOf(control), request => Locked(() => Handle(request)));
 
     private bool IsOurs(TableName table) => table.Name.StartsWith(_prefix, StringComparison.Ordinal);
 

@@ -79,6 +79,8 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         using var hangUp = OnSignal(PosixSignal.SIGHUP, RequestReload);
         if (Read(InterfaceAddresses.Of, out var code) is not { } file)
         {
+            // Stopping a failed unit runs nothing, so the rules would stay without their health checks.
+            _balancers.RemoveLeftRules().GetAwaiter().GetResult();
             return code;
         }
 

@@ -234,6 +234,26 @@ public sealed class BalancerTrafficTests : IDisposable
     }
 
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_start_with_an_invalid_file_removes_the_rules_that_no_process_maintains()
+    {
+        var (director, servers) = await CreateHosts();
+        Lan.Serve(servers[0], new IPEndPoint(IPAddress.Any, 80));
+        const string Config = "balancers.web { listen = \"10.66.0.100:80\", servers.a.address = 10.66.0.21 }";
+        var first = Lan.StartService(director, Config);
+        await Lan.Shows(director, "web", "a=in");
+        async Task<string> TablesAfterInvalidStart()
+        {
+            await Lan.StartService(director, Config + "\nbalancers.web.forward = dr").WaitForExitAsync().WaitAsync(Eventually.Limit);
+            return await director.Run("nft list tables");
+        }
+
+        Assert.Contains("ha_vrrp_lb_", await TablesAfterInvalidStart(), StringComparison.Ordinal);
+        first.Kill(entireProcessTree: true);
+        await first.WaitForExitAsync();
+        Assert.DoesNotContain("ha_vrrp_lb_", await TablesAfterInvalidStart(), StringComparison.Ordinal);
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
     public async Task An_imported_virtual_server_serves_and_its_router_can_track_a_URL()
     {
         await Lan.Create();
