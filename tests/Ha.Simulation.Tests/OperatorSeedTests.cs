@@ -32,6 +32,9 @@ public sealed class OperatorSeedTests
     [InlineData("pause all, identity vm, move vm", "stop vm, start vm")]
     [InlineData("move vm, wait 20, identity vm", "migrate_to vm, migrate_from vm, stop vm, stop vm, start vm")]
     [InlineData("move vm, wait 20, level vm", "migrate_to vm, migrate_from vm, stop vm, reload-agent vm")]
+    [InlineData("move vm, wait 20, pause all, settle, level vm", "migrate_to vm, reload-agent vm")]
+    [InlineData("move vm, wait 20, pause all, settle, identity vm, restart vm", "migrate_to vm, stop vm, start vm")]
+    [InlineData("move vm, wait 20, pause all, settle, remove vm", "migrate_to vm, stop vm")]
     [InlineData("pause vm?, identity vm, wait 70000", "stop vm, start vm")]
     [InlineData("move vm, wait 20, agent vm", "migrate_to vm, migrate_from vm, stop vm, stop vm, start vm")]
     [InlineData("pause all, switchover", "")]
@@ -73,9 +76,11 @@ public sealed class OperatorSeedTests
             string.Join(", ", run.Calls));
     }
 
-    // 183: a cleanup of the promotable clone. 317: a reloadable change during a migration.
+    // 183: a cleanup of the promotable clone. 317: a reloadable change during a migration. 238: the same after
+    // maintenance mode has interrupted the migration.
     [Theory]
     [InlineData(183)]
+    [InlineData(238)]
     [InlineData(317)]
     public void A_seed_with_a_rare_order_of_results_stops_nothing_needlessly(int seed) =>
         Assert.Null(ProblemOf(seed, 50));

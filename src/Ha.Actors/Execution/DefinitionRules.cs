@@ -47,6 +47,12 @@ internal static class DefinitionRules
         intent is { Agent.IsFencing: false, Entry.Operation: OperationName.Start or OperationName.MigrateFrom }
             ? DefinitionOf(intent) : known;
 
+    /// <summary>Returns the definition of the resource that another node's operation migrates to this node; otherwise
+    /// null. The resource arrives even if maintenance mode or a daemon restart prevents the migrate_from.</summary>
+    public static StartedDefinition? ArrivingAt(string self, OperationIntent intent) =>
+        intent.Entry.Operation == OperationName.MigrateTo && intent.Meta.GetValueOrDefault("migrate_target") == self
+            ? DefinitionOf(intent) with { IsConfirmed = true, IsArriving = true } : null;
+
     /// <summary>Returns the resource's definition once an operation has ended; null if it is not running.</summary>
     public static StartedDefinition? AfterEnd(OperationIntent intent, AgentResult result, StartedDefinition? known)
     {

@@ -227,6 +227,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 && _leave is not { IsClosed: true }:
                 var own = intent.Operations.Where(operation => operation.Node == _self).ToList();
                 var isAwaited = own.Exists(operation => operation.Entry.Operation != OperationName.Monitor);
+                ExpectArrivals(intent);
                 own.ForEach(operation => Begin(operation, isAwaited));
                 break;
             case CibChange.RecordResult { Entry.Interval.Ticks: 0 } result when result.Node == _self:

@@ -37,6 +37,17 @@ public sealed partial class ExecutorActor
         return intent;
     }
 
+    private void ExpectArrivals(CibChange.RecordIntent change)
+    {
+        foreach (var intent in change.Operations)
+        {
+            if (DefinitionRules.ArrivingAt(_self, intent) is { } definition)
+            {
+                _ports.Started.Set(intent.ResourceId, definition);
+            }
+        }
+    }
+
     // Runs outside the actor.
     private Task<AgentResult> RunAgent(AgentRequest request)
     {

@@ -23,7 +23,8 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
 
     /// <summary>Loads the definitions that an earlier daemon process left.</summary>
     /// <param name="directory">The directory, which is created on first use.</param>
-    /// <param name="started">The resources that may be running. The files of other resources are ignored.</param>
+    /// <param name="started">The resources that may be running. The files of other resources are ignored, except for
+    /// those that are arriving.</param>
     /// <param name="warn">Logs a file that cannot be read or written.</param>
     public StartedDefinitionFiles(string directory, StartRecord started, Action<string> warn)
     {
@@ -35,7 +36,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
                 warn($"Ignoring {path}, which is unreadable or damaged. It recorded the parameters that {Uri.UnescapeDataString(Path.GetFileNameWithoutExtension(path))} was started with. "
                     + "The cluster will probe with the current parameters instead. If you have changed them since the start, check for a service that still runs with the old ones, and stop it by hand.");
             }
-            else if (started.MayRun(resource))
+            else if (started.MayRun(resource) || definition.IsArriving)
             {
                 _ = Replace(resource, definition);
             }
@@ -99,6 +100,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
             new("resource", resource), new("agent", definition.Agent.ToString()), new("digest", definition.Digest ?? ""),
             new("timeout-ms", ((long)definition.Timeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture)),
             new("confirmed", definition.IsConfirmed ? "true" : "false"),
+            new("arriving", definition.IsArriving ? "true" : "false"),
         ];
         return Lines(Field, fields) + Lines(Parameter, definition.Parameters) + Lines(Meta, definition.Meta);
     }
@@ -122,6 +124,7 @@ public sealed class StartedDefinitionFiles : StartedDefinitions
             Meta = ValueMap<string>.Of(lines[Meta]),
             Timeout = TimeSpan.FromMilliseconds(timeoutMs),
             IsConfirmed = BooleanText.IsTrue(fields.GetValueOrDefault("confirmed")),
+            IsArriving = BooleanText.IsTrue(fields.GetValueOrDefault("arriving")),
         });
     }
 }

@@ -16,6 +16,9 @@ public sealed record StartedDefinition(AgentName Agent, ValueMap<string> Paramet
 
     /// <summary>True if the last start or probe with this definition succeeded.</summary>
     public bool IsConfirmed { get; init; }
+
+    /// <summary>True if another host is migrating the resource here, and no agent on this host has seen it.</summary>
+    public bool IsArriving { get; init; }
 }
 
 /// <summary>The definitions of the resources that may be running on this host, by resource or clone instance.</summary>

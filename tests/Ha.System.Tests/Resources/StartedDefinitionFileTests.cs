@@ -37,6 +37,15 @@ public sealed class StartedDefinitionFileTests : IDisposable
     }
 
     [Fact]
+    public void The_definition_of_an_arriving_resource_is_inherited_although_no_agent_has_run()
+    {
+        var (first, arriving) = (Open(), s_definition with { IsArriving = true });
+        first.Set("vm", arriving);
+        first.Flush();
+        Assert.Equal(arriving, Open().Find("vm"));
+    }
+
+    [Fact]
     public void A_damaged_file_is_ignored_with_a_warning()
     {
         File.WriteAllText(Path.Combine(_directory, "web.definition"), "field resource web\nfield ag");
