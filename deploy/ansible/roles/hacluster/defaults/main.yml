@@ -16,7 +16,7 @@ hacluster_witness: false
 # The values of secret://NAME, by name. Keep them in Ansible Vault.
 hacluster_secrets: {}
 
-# The text of cluster.conf. If it is empty, the role leaves the configuration alone.
+# The text of cluster.conf, without includes. If it is empty, the role leaves the configuration alone.
 hacluster_config: ""
 
 # For tasks_from: patch

@@ -45,7 +45,7 @@
           {{ (one.stdout | from_json).text if 'ha/error/1' in one.stdout else one.stderr or one.stdout }} {% endfor %}
         quiet: true
 
-    # The copy is beside cluster.conf, so that conf.d and includes apply to it. An invalid file replaces nothing.
+    # The preview uses a copy, so that an invalid file replaces nothing.
     - name: Preview the configuration
       when: hacluster_config | length > 0
       block:
@@ -56,6 +56,21 @@
             mode: "0600"
           changed_when: false
           diff: false
+
+        # Standard input can include no file, so each include gives one of these diagnostics.
+        - name: Check the copy for includes
+          ansible.builtin.shell: ha check - --no-agents --json < /etc/ha/.ansible.conf
+          register: hacluster_checked
+          changed_when: false
+          failed_when: false
+
+        - name: Refuse includes
+          ansible.builtin.assert:
+            that: hacluster_checked.stdout is not search('"HA(1104|1106|1204)"')
+            fail_msg: >-
+              hacluster_config includes another file, which can differ between the hosts.
+              Put that file's settings into hacluster_config, for example with an include in its Jinja template.
+            quiet: true
 
         - name: Compare the copy with the cluster's configuration
           ansible.builtin.command: ha apply /etc/ha/.ansible.conf --dry-run --exit-code --json

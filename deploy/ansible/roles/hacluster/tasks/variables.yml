@@ -4,6 +4,12 @@
     fail_msg: This host has no default IPv4 address, or facts were not gathered. Set hacluster_address.
     quiet: true
 
+- name: Check that the repository has a key
+  ansible.builtin.assert:
+    that: hacluster_repository | length == 0 or hacluster_repository_key | trim | length > 0
+    fail_msg: hacluster_repository is set without its key. Set hacluster_repository_key to the text of the repository's ha.asc.
+    quiet: true
+
 # Ansible turns the result of a template into a list or dictionary if it has that syntax, and so changes a JSON secret.
 # YAML changes numbers too: 0123 becomes 83.
 - name: Check that the secrets are text
@@ -17,3 +23,21 @@
       These values of hacluster_secrets are not text: {{ hacluster_not_text | join(', ') }}.
       Put each in quotes, or end its template with the filter "string".
     quiet: true
+
+# Any member may apply the configuration, so the result must not depend on that host's files.
+- name: List the drop-in files
+  ansible.builtin.shell: ls -d /etc/ha/conf.d/*.conf
+  register: hacluster_drop_ins
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+# This ends the run for all hosts, because another one would delete the resources of those files.
+- name: Refuse drop-in files
+  ansible.builtin.assert:
+    that: hacluster_config | length == 0 or hacluster_drop_ins.stdout | length == 0
+    fail_msg: >-
+      This host has {{ hacluster_drop_ins.stdout_lines | join(', ') }}, but the role applies only hacluster_config.
+      Add those settings to hacluster_config, and move the files out of /etc/ha/conf.d.
+    quiet: true
+  any_errors_fatal: true
