@@ -45,6 +45,16 @@ internal static class ReplicaSeed
             Agree(world, seed);
         }
 
+        HealAndCheck(world, seed);
+        if (isNasty)
+        {
+            CutPowerAtAcknowledgement(world, (uint)(1 + random.Next(count)));
+            HealAndCheck(world, seed);
+        }
+    }
+
+    private static void HealAndCheck(ReplicaWorld world, int seed)
+    {
         foreach (var replica in world.Replicas.Where(replica => !replica.IsUp).ToList())
         {
             world.Restart(replica.NodeId);
@@ -60,6 +70,18 @@ internal static class ReplicaSeed
                 replica.State.Log.Requests.TryGetValue(request, out var at) && at == index,
                 $"seed {seed}: {request} was acknowledged at {index} and is not there on n{replica.NodeId}"));
         }
+    }
+
+    // All nodes lose their unfinished writes at the moment when a change is acknowledged. Random crashes rarely hit it.
+    private static void CutPowerAtAcknowledgement(ReplicaWorld world, uint node)
+    {
+        var before = world.Acknowledged.Count;
+        world.Propose(node, "last");
+        while (world.Acknowledged.Count == before && world.Once())
+        {
+        }
+
+        world.Replicas.ToList().ForEach(replica => world.Crash(replica.NodeId));
     }
 
     private static void Agree(ReplicaWorld world, int seed)
