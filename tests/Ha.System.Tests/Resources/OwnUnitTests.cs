@@ -16,14 +16,14 @@ public sealed class OwnUnitTests
     {
         await using var systemd = new StandInSystemd { OwnUnit = unit, JobKind = kind };
         systemd.Units[unit] = new StandInUnit { Active = "active", Job = job };
-        Assert.Equal(expected, await OwnUnit.Job(systemd.Folder));
+        Assert.Equal(expected, await OwnUnit.Job(systemd.Folder, timeout: Eventually.Limit));
     }
 
     [Fact]
     public async Task A_systemd_that_does_not_answer_is_not_waited_for()
     {
         await using var systemd = new StandInSystemd { OwnUnit = "ha.service", Garbage = _ => [] };
-        Assert.Equal(OwnUnitJob.Unknown, await OwnUnit.Job(systemd.Folder));
+        Assert.Equal(OwnUnitJob.Unknown, await OwnUnit.Job(systemd.Folder, timeout: TimeSpan.FromSeconds(1)));
     }
 
     [Fact]

@@ -25,17 +25,18 @@ public enum OwnUnitJob
 /// <summary>Queries systemd about the unit in which the daemon runs.</summary>
 public static class OwnUnit
 {
-    /// <summary>The query timeout. It is short because the daemon makes this query while it is shutting down.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(1);
+    /// <summary>The query timeout. It must suffice on a busy host, because a restart that is taken for a stop would
+    /// stop the resources. It must also stay below the stop timeout of ha-vrrp.service.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the current job of the daemon's own unit. Call this after receiving SIGTERM, because systemd
     /// creates the job before it sends the signal.</summary>
     /// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
     /// <param name="needed">A unit that the daemon cannot work without, or null. If that unit is also being stopped or
     /// restarted, a restart of the daemon is reported as a stop.</param>
-    /// <returns>The kind of job, within one second.</returns>
+    /// <param name="timeout">How long to wait for systemd; null for the default.</param>
     public static async Task<OwnUnitJob> Job(
-        string runDirectory = SystemdBus.DefaultRunDirectory, string? needed = null)
+        string runDirectory = SystemdBus.DefaultRunDirectory, string? needed = null, TimeSpan? timeout = null)
     {
         using var bus = new SystemdBus(runDirectory);
         if (!bus.IsAvailable)
@@ -43,7 +44,7 @@ public static class OwnUnit
             return OwnUnitJob.NoSystemd;
         }
 
-        using var limit = new CancellationTokenSource(s_limit);
+        using var limit = new CancellationTokenSource(timeout ?? s_limit);
         var (connection, _) = await bus.Connect(limit.Token);
         if (connection is null)
         {
