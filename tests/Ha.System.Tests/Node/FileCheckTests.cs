@@ -30,4 +30,20 @@ public sealed class FileCheckTests
         Assert.Equal(ExitCode.Ok, code);
         Assert.Contains("router 'r' would wait", output + error, StringComparison.Ordinal);
     }
+
+    [Theory, Requires(Need.Nftables)]
+    [InlineData("192.0.2.1", false)]
+    [InlineData("192.0.2.10", true)]
+    public async Task The_check_warns_about_a_balancer_whose_address_no_router_has(string listen, bool isWarned)
+    {
+        await using var node = await TestNode.Start();
+        var path = Path.Combine(node.Folder, "vrrp.conf");
+        await File.WriteAllTextAsync(path, $$"""
+            vrrp.routers.r { vrid = 5, interface = none0, addresses = ["192.0.2.1/24"], members.lb { } }
+            balancers.web { listen = "{{listen}}:80", servers.a.address = 192.0.2.21 }
+            """);
+        var (code, output, error) = await CommandLine.Run(null, ["vrrp", "check", path, "--name", "lb", "--allow-waiting"]);
+        Assert.Equal(ExitCode.Ok, code);
+        Assert.Equal(isWarned, (output + error).Contains("no virtual router on this host has", StringComparison.Ordinal));
+    }
 }

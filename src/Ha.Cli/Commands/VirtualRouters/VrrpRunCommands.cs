@@ -130,6 +130,11 @@ internal static class VrrpRunCommands
                     call.Note($"warning: router '{router}' would wait instead of starting if you ran this file now. {reason}");
                 }
 
+                foreach (var balancer in WithoutRouter(plan))
+                {
+                    call.Note($"warning: no virtual router on this host has the address {balancer.Listen.Address}, on which the balancer '{balancer.Id}' listens. Correct 'listen', unless that is intended.");
+                }
+
                 plan = plan.Without([.. waiting.Select(pair => pair.Key)]);
                 foreach (var problem in ScriptChecks.Of(plan))
                 {
@@ -145,6 +150,13 @@ internal static class VrrpRunCommands
         });
         return command;
     }
+
+    // A file without routers relies on other means for its addresses.
+    private static IEnumerable<Balancer> WithoutRouter(ResolvedVrrpConfig plan) => plan.Routers.Count == 0 ? []
+        : plan.Balancers.ExceptBy(
+            plan.Routers.SelectMany(router => router.Source.Addresses.Concat(router.Source.MoreAddresses))
+                .Select(one => EndpointText.Address(one.Text.Split('/', ' ')[0])),
+            balancer => balancer.Listen.Address);
 
     /// <summary>Reads and resolves a file, and prints its errors and warnings.</summary>
     /// <param name="addressesOf">Returns an interface's addresses; null to skip the checks against this host.</param>
