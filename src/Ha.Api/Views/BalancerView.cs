@@ -91,13 +91,14 @@ internal static class BalancerView
 
     private static string Problem(BalancerReport report) => $"Balancer {report.Id} on {report.Node}: {report.Problem}.";
 
-    // A server that only a backup director cannot reach matters too, because it would be out after a failover.
+    // A server that only a backup director cannot reach matters too, because it would be out after a failover. A
+    // problem with forwarding shows only on the director that has traffic, so it is no reason to suggest a move.
     private static IEnumerable<string> Problems(List<BalancerReport> reports) =>
     [
         .. reports.Where(report => report.Active && HasNoServer(report))
             .Select(report => $"Balancer {report.Id} has no backend server in service, and cannot serve new connections to {report.Listen}."
                 + (reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0)
-                    is { } better
+                    is { } better && report.Problem.Length == 0
                     ? $" The balancer on {better.Node} has servers in service. Repair {report.Node}, or move the virtual IP with 'ha move RESOURCE --to {better.Node}'." : "")),
         .. reports.Where(report => report.Problem.Length > 0).Select(Problem),
         .. from report in reports
