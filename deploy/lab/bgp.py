@@ -53,6 +53,7 @@ class BgpRun:
         self.lose_routing_daemon()
         self.lose_export()
         self.lose_router()
+        self.restart_without_router()
         self.anycast()
 
     def start(self) -> None:
@@ -131,10 +132,13 @@ class BgpRun:
         self.net.expect_state(lost, "HEALTHY")
         self.wait_for_sessions()
 
+    def attribute(self, host: str, name: str) -> list[str]:
+        query = ("/run/ha/tools/crm_attribute", "-N", host, "-n", name, "-l", "reboot", "-G", "-q")
+        return list(self.lab.on("n1", *query, check=False).split())
+
     def wait_for_sessions(self) -> None:
         def is_ready(host: str) -> bool:
-            query = ("/run/ha/tools/crm_attribute", "-N", host, "-n", "vip-bgp", "-l", "reboot", "-G", "-q")
-            return self.lab.on("n1", *query, check=False).split() == ["ipv4", "ipv6"]
+            return self.attribute(host, "vip-bgp") == ["ipv4", "ipv6"]
 
         wait("stable BGP sessions on all hosts", lambda: all(is_ready(host) for host in SUBNET), every=1)
 
@@ -196,6 +200,21 @@ class BgpRun:
         self.wait_for_sessions()
         if self.expect("an outage of the router's BGP") != holder or self.metrics(holder) != before:
             raise LabError("an outage of the router's BGP restarted the address")
+
+    def restart_without_router(self) -> None:
+        """A start that failed would move the group from node to node."""
+        self.vtysh("-c", "configure", "-c", "router bgp 65000", "-c", "bgp shutdown")
+        self.net.expect_state("n1", "DOWN")
+        wait("no sessions", lambda: all("ipv4" in self.attribute(host, "vip-bgp-down") for host in SUBNET), every=1)
+        self.net.ha("n1", "stop", "www", "--yes", "--wait")
+        self.net.ha("n1", "start", "www", "--yes")
+        wait("a waiting start", lambda: "waiting for a BGP session" in self.net.ha("n1", "status"), every=1)
+        self.vtysh("-c", "configure", "-c", "router bgp 65000", "-c", "no bgp shutdown")
+        self.net.expect_state("n1", "HEALTHY")
+        self.wait_for_sessions()
+        self.expect("a start during an outage of the router's BGP")
+        if "failed" in (status := self.net.ha("n1", "status")):
+            raise LabError(f"a start has failed:\n{status}")
 
     def anycast(self) -> None:
         self.net.apply(documented("announce = bgp") + RESOURCES + CLONE)

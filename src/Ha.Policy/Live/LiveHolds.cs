@@ -26,6 +26,7 @@ internal sealed class LiveHolds
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
     private readonly Dictionary<PolicyNode, UnfencingReport> _unfencing;
+    private readonly HashSet<(string Resource, string Node)> _withoutBgp;
     private readonly FailedFencings _failedFencings;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
@@ -38,6 +39,7 @@ internal sealed class LiveHolds
     {
         _run = run;
         _unfencing = UnfenceableNodes.ReportsOf(run);
+        _withoutBgp = RoutedAddressBans.WaitingStarts(run.Cib);
         _failedFencings = new FailedFencings(run);
         _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
         _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));
@@ -133,6 +135,11 @@ internal sealed class LiveHolds
             && OfStart(resource) is { Code.Length: > 0 } why)
         {
             holds.Add(new Hold(why, null));
+        }
+
+        if (action.Is(Tasks.Start) && _withoutBgp.Contains((InstanceId.ResourceOf(resource.HistoryId), node.Name)))
+        {
+            holds.Add(new Hold(new Why(Cause.WaitsForBgp, $"it is waiting for a BGP session on {node.Name}"), null));
         }
 
         if (action.Is(Tasks.Start) && resource.Top().Kind != ResourceKind.Clone && resource.ActiveOn.Count == 0)

@@ -11,29 +11,59 @@ internal static class RoutedAddressBans
     // Set by ha:vip to the address families for which the node has a stable session.
     private const string SessionAttribute = "vip-bgp";
 
+    // Set by ha:vip to the address families for which the node has no session now.
+    private const string OutageAttribute = "vip-bgp-down";
+
     public static IEnumerable<LocationConstraint> Of(Cib cib)
     {
-        var members = cib.Status.Nodes.Where(state => state is { IsMember: true, IsProcessUp: true }).ToList();
+        var members = MembersOf(cib);
         return !members.Exists(state => state.Attributes.FindFirst(SessionAttribute) is not null) ? [] :
-            from primitive in cib.Configuration.Resources.Where(top => top is not Clone)
-                .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(cib.Configuration.WithTemplate)
-            where primitive.Agent is { Class: "ha", Type: "vip" } && string.Equals(
-                primitive.Parameters.EffectiveValue("announce"), "bgp", StringComparison.OrdinalIgnoreCase)
-            let isIpv6 = primitive.Parameters.EffectiveValue("ip")?.Contains(':', StringComparison.Ordinal) is true
-            from node in Banned(members, primitive.Id, isIpv6 ? "ipv6" : "ipv4")
+            from address in RoutedOf(cib.Configuration)
+            where !address.IsCloned
+            from node in Banned(members, address.Id, address.Family)
             select new LocationConstraint
             {
-                Id = $"no-bgp-session-{primitive.Id}-{node}",
-                Resource = primitive.Id,
+                Id = $"no-bgp-session-{address.Id}-{node}",
+                Resource = address.Id,
                 Node = node,
                 Score = "-INFINITY",
             };
     }
 
+    /// <summary>Returns the starts that must wait for a session. They would fail, and each failure would move the
+    /// address's group to the next node.</summary>
+    /// <remarks>A clone waits only if no node has a session. Otherwise one node would block the resources that are
+    /// ordered after the clone on all the others.</remarks>
+    public static HashSet<(string Resource, string Node)> WaitingStarts(Cib cib)
+    {
+        var members = MembersOf(cib);
+        return !members.Exists(state => state.Attributes.FindFirst(OutageAttribute) is not null) ? [] :
+        [
+            .. from address in RoutedOf(cib.Configuration)
+               let down = members.FindAll(state => Lists(state, OutageAttribute, address.Family))
+               where !address.IsCloned || !members.Exists(state => Lists(state, SessionAttribute, address.Family))
+               from state in down
+               select (address.Id, state.Name),
+        ];
+    }
+
+    private static List<NodeState> MembersOf(Cib cib) =>
+        [.. cib.Status.Nodes.Where(state => state is { IsMember: true, IsProcessUp: true })];
+
+    private static IEnumerable<(string Id, string Family, bool IsCloned)> RoutedOf(Configuration configuration) =>
+        from top in configuration.Resources
+        from primitive in ResourceTree.PrimitivesOutsideBundles(top).Select(configuration.WithTemplate)
+        where primitive.Agent is { Class: "ha", Type: "vip" } && string.Equals(
+            primitive.Parameters.EffectiveValue("announce"), "bgp", StringComparison.OrdinalIgnoreCase)
+        let isIpv6 = primitive.Parameters.EffectiveValue("ip")?.Contains(':', StringComparison.Ordinal) is true
+        select (primitive.Id, isIpv6 ? "ipv6" : "ipv4", top is Clone);
+
+    private static bool Lists(NodeState state, string attribute, string family) =>
+        state.Attributes.FindFirst(attribute)?.Value?.Contains(family, StringComparison.Ordinal) is true;
+
     private static IEnumerable<string> Banned(List<NodeState> members, string id, string family)
     {
-        bool HasSession(NodeState state) =>
-            state.Attributes.FindFirst(SessionAttribute)?.Value?.Contains(family, StringComparison.Ordinal) is true;
+        bool HasSession(NodeState state) => Lists(state, SessionAttribute, family);
         Activity? ActivityOn(NodeState state) => state.HistoryOf(id) is { } history ? ActivityChecks.Of(history) : null;
 
         // A node whose daemon has restarted has no history yet. It may be the holder, unless another node is.

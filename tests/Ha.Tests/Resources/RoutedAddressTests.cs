@@ -155,6 +155,40 @@ public sealed class RoutedAddressTests
         Assert.Equal(banned, string.Join(' ', RoutedAddressBans.Of(cib).Select(ban => ban.Node)));
     }
 
+    [Theory]
+    [InlineData("", "down down", "n1 n2")]
+    [InlineData("", "down stable", "n1")]
+    [InlineData("", "new new", "")]
+    [InlineData("clones.b.of = a", "down down", "n1 n2")]
+    [InlineData("clones.b.of = a", "down stable", "")]
+    public void A_start_waits_while_its_node_has_no_session(string clone, string sessions, string waiting)
+    {
+        var configuration = ClusterFileReader.ReadText(
+            """resources.a { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp } }""" + $"\ncluster.name = c\n{clone}");
+        var states = sessions.Split(' ').Select((session, at) => new NodeState
+        {
+            Name = $"n{at + 1}",
+            Id = $"{at + 1}",
+            IsMember = true,
+            IsProcessUp = true,
+            Attributes = [new AttributeSet
+            {
+                Id = "s",
+                Values =
+                [
+                    new(RoutedAddressRules.SessionAttribute, session == "stable" ? "ipv4" : "none"),
+                    new(RoutedAddressRules.OutageAttribute, session == "down" ? "ipv4 ipv6" : "ipv6"),
+                ],
+            }],
+        });
+        var cib = Cib.Empty with
+        {
+            Configuration = configuration.Configuration!,
+            Status = new Status { Nodes = states.ToValueList() },
+        };
+        Assert.Equal(waiting, string.Join(' ', RoutedAddressBans.WaitingStarts(cib).Select(one => one.Node).Order()));
+    }
+
     [Fact]
     public void BIRD_sessions_carry_the_families_whose_channels_are_up()
     {

@@ -11,6 +11,10 @@ public static class RoutedAddressRules
     /// least <see cref="Grace"/>, or is "none". The scheduler and other releases read it.</summary>
     public const string SessionAttribute = "vip-bgp";
 
+    /// <summary>The node attribute that lists the address families for which the node has no BGP session now, or is
+    /// "none". The scheduler reads it.</summary>
+    public const string OutageAttribute = "vip-bgp-down";
+
     /// <summary>How long an address may go unadvertised before it fails over. A restart of the routing daemon must fit
     /// into it, and BIRD waits 5 s before it connects.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);

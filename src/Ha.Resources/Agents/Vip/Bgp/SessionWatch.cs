@@ -84,9 +84,10 @@ internal sealed class SessionWatch(
             }
         }
 
-        var stable = routed.Where(one => HasLasted(one.Family, isUp: true))
-            .Select(one => RoutedAddressRules.NameOf(one.Family));
-        attributes[RoutedAddressRules.SessionAttribute] = string.Join(' ', stable.DefaultIfEmpty("none"));
+        string Families(Func<AddressFamily, bool> matches) => string.Join(' ', routed.Select(one => one.Family)
+            .Where(matches).Select(RoutedAddressRules.NameOf).DefaultIfEmpty("none"));
+        attributes[RoutedAddressRules.SessionAttribute] = Families(family => HasLasted(family, isUp: true));
+        attributes[RoutedAddressRules.OutageAttribute] = Families(family => !_sessions[family].IsUp);
         return attributes;
     }
 
