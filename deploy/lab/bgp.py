@@ -98,6 +98,11 @@ class BgpRun:
     def vtysh(self, *words: str) -> str:
         return self.net.on_router("vtysh", "--vty_socket", str(self.net.directory), *words)
 
+    def accept_peers(self, accepts: bool) -> None:
+        """FRR's "bgp shutdown" would not do, because it lets the peers of a listen range connect again."""
+        ranges = [("" if accepts else "no ") + line.strip() for line in ROUTER.splitlines() if "listen range" in line]
+        self.vtysh(*(word for line in ("configure", "router bgp 65000", *ranges) for word in ("-c", line)))
+
     def holder(self, asked: str = "n1", other_than: str = "") -> str:
         return wait("a holder", lambda: [host for host in self.net.holders(asked, "www") if host != other_than])[0]
 
@@ -191,11 +196,11 @@ class BgpRun:
         """The outage lasts twice as long as the agent waits before a failover."""
         holder = self.holder()
         before = self.metrics(holder)
-        self.vtysh("-c", "configure", "-c", "router bgp 65000", "-c", "bgp shutdown")
+        self.accept_peers(False)
         self.net.expect_state("n1", "DOWN")
         end = time.monotonic() + 20
         wait("the end of the outage", lambda: time.monotonic() > end or self.metrics(holder) != before, every=1)
-        self.vtysh("-c", "configure", "-c", "router bgp 65000", "-c", "no bgp shutdown")
+        self.accept_peers(True)
         self.net.expect_state("n1", "HEALTHY")
         self.wait_for_sessions()
         if self.expect("an outage of the router's BGP") != holder or self.metrics(holder) != before:
@@ -203,13 +208,13 @@ class BgpRun:
 
     def restart_without_router(self) -> None:
         """A start that failed would move the group from node to node."""
-        self.vtysh("-c", "configure", "-c", "router bgp 65000", "-c", "bgp shutdown")
+        self.accept_peers(False)
         self.net.expect_state("n1", "DOWN")
         wait("no sessions", lambda: all("ipv4" in self.attribute(host, "vip-bgp-down") for host in SUBNET), every=1)
         self.net.ha("n1", "stop", "www", "--yes", "--wait")
         self.net.ha("n1", "start", "www", "--yes")
         wait("a waiting start", lambda: "waiting for a BGP session" in self.net.ha("n1", "status"), every=1)
-        self.vtysh("-c", "configure", "-c", "router bgp 65000", "-c", "no bgp shutdown")
+        self.accept_peers(True)
         self.net.expect_state("n1", "HEALTHY")
         self.wait_for_sessions()
         self.expect("a start during an outage of the router's BGP")
