@@ -1,36 +1,48 @@
-"""Runs the areas of the full tier one after another, with the simulations in the background."""
+"""Schedules the areas of the full tier, which has too many labs to run them all at once on two cores."""
 
 import os
 import threading
 from collections.abc import Callable
+from concurrent.futures import Future
 
 from runner.tiers import Suite
 
-# These run in virtual time, so they can use the CPU time that the labs leave. The other areas cannot overlap: each runs
-# up to two labs at once, and more labs would delay the daemons on two cores until they are fenced.
+# These run in virtual time, so they can use the CPU time that the labs leave.
 BACKGROUND = ("full/sim", "full/model")
 LOWEST_PRIORITY = 19
+
+# These two queues run side by side at the end. The areas that use or rebuild artifacts/ha_*.deb must share a queue.
+# All other areas run alone, because their daemons would be fenced or their devices time out beside further labs.
+LAST_QUEUES = (
+    ("full/benchmarks", "full/packages"),
+    ("full/vrrp", "full/routed", "full/integration", "full/matrix", "full/pacemaker"),
+)
 
 
 def run_areas(suites: list[Suite], run: Callable[[Suite], None]) -> None:
     """Runs each suite once, and returns when all have finished."""
-    errors: list[Exception] = []
-
-    def run_simulations() -> None:
-        # On Linux the nice value belongs to a thread, and the thread's child processes inherit it.
-        os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), LOWEST_PRIORITY)
-        try:
-            for suite in suites:
-                if suite.tier in BACKGROUND:
-                    run(suite)
-        except Exception as error:
-            errors.append(error)
-
-    background = threading.Thread(target=run_simulations, daemon=True)
-    background.start()
+    background = _start([suite for suite in suites if suite.tier in BACKGROUND], run, LOWEST_PRIORITY)
     for suite in suites:
-        if suite.tier not in BACKGROUND:
+        if not any(suite.tier in tiers for tiers in (BACKGROUND, *LAST_QUEUES)):
             run(suite)
-    background.join()
-    if errors:
-        raise errors[0]
+    last = [_start([suite for suite in suites if suite.tier in tiers], run, 0) for tiers in LAST_QUEUES]
+    for queue in (*last, background):
+        queue.result()
+
+
+def _start(suites: list[Suite], run: Callable[[Suite], None], niceness: int) -> Future[None]:
+    """Runs the suites in a daemon thread, so that an interruption does not wait for them."""
+    done: Future[None] = Future()
+
+    def work() -> None:
+        try:
+            # On Linux the nice value belongs to a thread, and the thread's child processes inherit it.
+            os.nice(niceness)
+            for suite in suites:
+                run(suite)
+            done.set_result(None)
+        except Exception as error:
+            done.set_exception(error)
+
+    threading.Thread(target=work, daemon=True).start()
+    return done
