@@ -99,7 +99,8 @@ internal sealed class MemoryCluster(params string[] nodes)
         {
             cluster.Change(() =>
             {
-                if (value is null)
+                // The agent of a node that has left keeps running in the test, but the cluster no longer sees it.
+                if (value is null || cluster._gone.Contains(self))
                 {
                     cluster._attributes.Remove((self, name));
                 }
