@@ -81,8 +81,8 @@ internal static class ClusterServerRules
 
     // With the embedded engine, the nodes of the configuration may lack the addresses that the member list has.
     private static IPEndPoint? TargetOf(Node node, MemberList? members, Balancer balancer) =>
-        (node.Attributes.EffectiveValue(AddressAttribute)?.Split(',', StringSplitOptions.TrimEntries)
-            ?? [.. members?.Find(node.Name)?.Addresses ?? [], .. node.Addresses])
+        (node.Attributes.EffectiveValue(AddressAttribute)?.Split(',', StringSplitOptions.TrimEntries) ?? [])
+        .Concat(members?.Find(node.Name)?.Addresses ?? []).Concat(node.Addresses)
         .Select(EndpointText.Address).FirstOrDefault(one => one?.AddressFamily == balancer.Listen.AddressFamily)
         is { } address ? new IPEndPoint(address, balancer.Port) : null;
 

@@ -23,6 +23,7 @@ public sealed class ClusterServerTests : IResourceAgents
     private const string File = """
         cluster { name = t }
         nodes { n1 { id = 1, addresses = [10.0.0.1] }, n2 { id = 2, addresses = [10.0.0.2] } }
+        nodes.n2.attributes.balancer-address = "2001:db8::2"
         nodes.n3 { id = 3, addresses = [n3] }
         nodes.n3.attributes.balancer-address = "2001:db8::3, 10.1.0.3"
         fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }
