@@ -48,6 +48,11 @@ if [ -d /run/systemd/system ]; then
 fi
 
 %preun
+# firewalld discards its whole configuration if a rule names an unknown service.
+if [ "$1" = 0 ] && [ ! -e /etc/firewalld/services/ha.xml ] && grep -rqs --include='*.xml' 'service.*="ha"' /etc/firewalld; then
+  install -D -m 644 /usr/lib/firewalld/services/ha.xml /etc/firewalld/services/ha.xml || true
+  echo "A firewalld rule uses the service 'ha'. Delete /etc/firewalld/services/ha.xml after you have removed that rule." >&2
+fi
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   systemctl disable -q --now ha ha-vrrp 2> /dev/null || systemctl stop ha ha-vrrp
 fi
