@@ -189,6 +189,36 @@ public sealed class RoutedAddressTests
         Assert.Equal(waiting, string.Join(' ', RoutedAddressBans.WaitingStarts(cib).Select(one => one.Node).Order()));
     }
 
+    [Theory]
+    [InlineData(false, 0, "none", true)]
+    [InlineData(true, 0, "none", false)]
+    [InlineData(true, 0, "ipv4", true)]
+    [InlineData(true, 10, "none", true)]
+    public void An_old_probe_does_not_count_in_maintenance_mode_once_the_session_is_back(
+        bool isPaused, int interval, string outage, bool isUnadvertised)
+    {
+        var configuration = ClusterFileReader.ReadText(
+            $$"""resources.a { agent = "ha:vip", params.ip = 192.0.2.1, meta.maintenance = {{(isPaused ? "true" : "false")}} }""" + "\ncluster.name = c");
+        var entry = new HistoryEntry
+        {
+            Id = "a_last_0", Operation = "monitor", Interval = TimeSpan.FromSeconds(interval), ExitCode = OcfExit.Degraded,
+        };
+        var state = new NodeState
+        {
+            Name = "n1",
+            Id = "1",
+            Attributes = [new AttributeSet
+            {
+                Id = "s",
+                Values = [new(RoutedAddressRules.SessionAttribute, "none"), new(RoutedAddressRules.OutageAttribute, outage)],
+            }],
+            History = [new ResourceHistory { ResourceId = "a", Agent = new AgentName("ha", null, "vip"), Entries = [entry] }],
+        };
+        var status = new Status { Nodes = [state] };
+        var cib = Cib.Empty with { Configuration = configuration.Configuration!, Status = status };
+        Assert.Equal(isUnadvertised, RoutedAddressRules.IsUnadvertised(cib, "a", "n1"));
+    }
+
     [Fact]
     public void BIRD_sessions_carry_the_families_whose_channels_are_up()
     {

@@ -113,10 +113,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         }
 
         Routed?.WatchSessions();
-        if (code == 0 && Routed is not null && VipParameters.Read(request.Parameters).Parameters is
-            { IsRouted: true } routed)
+        if (Routed is not null && VipParameters.Read(request.Parameters).Parameters is { IsRouted: true } routed)
         {
-            (code, reason) = await Routed.Verify(request, routed, cancel);
+            await Routed.AwaitSessionReport(request, cancel);
+            (code, reason) = code == 0 ? await Routed.Verify(request, routed, cancel) : (code, reason);
         }
 
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;

@@ -51,12 +51,16 @@ public static class RoutedAddressRules
         hasBetterNode && sinceFailure < s_recoveryTime && s_restartWait < timeout * 0.9 ? s_restartWait : timeout * 0.9;
 
     /// <summary>True if the node holds a routed address that its last monitor found unadvertised.</summary>
+    /// <remarks>Maintenance mode deletes the monitors' results and leaves that of an earlier probe. It counts only if
+    /// the node still lacks a session.</remarks>
     public static bool IsUnadvertised(Cib cib, string resource, string node) =>
         cib.Status.Find(node) is { } state && state.Attributes.FindFirst(SessionAttribute) is not null
         && state.History.Any(history => history.Agent == VipAgent.Metadata.Agent
             && InstanceId.ResourceOf(history.ResourceId) == resource
             && history.Entries.Where(entry => entry.Status == OperationStatus.Done).MaxBy(entry => entry.CallId)
-                is { ExitCode: OcfExit.Degraded });
+                is { ExitCode: OcfExit.Degraded } last
+            && (last.Interval > TimeSpan.Zero || state.Attributes.FindFirst(OutageAttribute)?.Value != "none"
+                || !MaintenanceRules.IsUnmanaged(cib, resource, node)));
 
     internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";
 

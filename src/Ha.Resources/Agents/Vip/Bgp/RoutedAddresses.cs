@@ -11,6 +11,7 @@ internal sealed class RoutedAddresses(
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_reportWait = TimeSpan.FromSeconds(3);
 
     private readonly SessionWatch _sessions = new(facts, committed, time, daemon);
 
@@ -23,6 +24,19 @@ internal sealed class RoutedAddresses(
     public void WatchSessions() => _sessions.Start();
 
     public uint MetricOf(AgentRequest request) => RoutedAddressRules.Metric(request.IntendedAt, IsCloned(request));
+
+    /// <summary>Delays a probe until this node has published the state of its sessions. The scheduler would otherwise
+    /// start the address on a node that has just booted without one.</summary>
+    public async Task AwaitSessionReport(AgentRequest request, CancellationToken cancel)
+    {
+        var began = time.GetTimestamp();
+        while (request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && facts.IsActive
+            && facts.Attribute(facts.Self, RoutedAddressRules.OutageAttribute) is null
+            && time.GetElapsedTime(began) is var waited && waited < s_reportWait && waited < request.Timeout / 4)
+        {
+            await Task.Delay(s_firstPause, time, cancel);
+        }
+    }
 
     /// <summary>Returns the result of an operation that has succeeded as far as the kernel is concerned.</summary>
     public async Task<(int Code, string Reason)> Verify(
