@@ -76,9 +76,11 @@ def _run(plan: Plan, report: Report, progress: Progress | None) -> None:
         if progress and (earlier := progress.finished(suite.name)):
             report.adopt(earlier)
             return False
-        if plan.installs and suite.tier in prepare.DEBIAN_PACKAGES and suite.tier not in installed:
-            installed.add(suite.tier)
-            report.stage(f"install for {suite.tier}", partial(prepare.install, tier=suite.tier))
+        # The unit tier is the first part of the gate, and some of its tests are skipped without the gate's libraries.
+        tier = "gate" if suite.tier == "unit" else suite.tier
+        if plan.installs and tier in prepare.DEBIAN_PACKAGES and tier not in installed:
+            installed.add(tier)
+            report.stage(f"install for {tier}", partial(prepare.install, tier=tier))
         if not plan.packages or suite.project != LAB_PROJECT:
             return True
         if has_package is None:
