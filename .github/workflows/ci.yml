@@ -33,7 +33,8 @@ jobs:
         tier: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]' ||
           '["", "full sim", "full model", "full integration", "full lab", "full matrix", "full fencing",
-          "full vrrp", "full routed", "full databases", "full packages", "full manual", "full benchmarks"]') }}
+          "full vrrp", "full routed", "full databases", "full packages", "full manual", "full benchmarks",
+          "full storage", "full pacemaker"]') }}
     # The tests install Debian 12 packages, and create namespaces and cgroups.
     container:
       image: debian:12
