@@ -249,8 +249,6 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 break;
             case FaultKind.ConfirmOff when !host.Truth.IsPowered && cluster.Hosts.FirstOrDefault(other =>
                 other.View is { IsActive: true }) is { } asked:
-                // The host is assumed to stay off until the confirmation is committed; an administrator would not power
-                // it on in between.
                 Propose(asked.Name, new CibChange.ConfirmOff(name, "alice", "looked at it", Seconds));
                 break;
             case FaultKind.FenceNode:

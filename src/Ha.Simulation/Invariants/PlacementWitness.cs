@@ -15,6 +15,10 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
     private readonly Dictionary<string, int> _cutBoots = new(StringComparer.Ordinal);
     private readonly HashSet<long> _wasSeen = [];
 
+    // The confirmations that were true when they were submitted, with the host's boot count at that time. A
+    // confirmation covers those boots even if the host boots again before it is committed.
+    private readonly Dictionary<CibChange.ConfirmOff, int> _confirmedBoots = [];
+
     // For each host and resource, the allowed number of instances (clone-max) when the start was planned or
     // committed. The configured limit may have been lowered since.
     private readonly Dictionary<(string Host, string Resource), int> _limits = [];
@@ -90,6 +94,14 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
         }
     }
 
+    public override void ChangeSubmitted(SimulatedHost host, string requestId, CibChange change, TimeSpan deadline)
+    {
+        if (change is CibChange.ConfirmOff confirm && Cluster[confirm.Node].Truth is { IsPowered: false } truth)
+        {
+            _confirmedBoots[confirm] = truth.Boots;
+        }
+    }
+
     public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         foreach (var committed in moved.Changes)
@@ -107,9 +119,10 @@ internal sealed class PlacementWitness(SimulatedCluster cluster) : Witness(clust
             {
                 _configurations[committed.Index] = set.Configuration;
             }
-            else if (committed is { Change: CibChange.ConfirmOff confirm, Refusal: "" } && !Cluster[confirm.Node].Truth.IsPowered)
+            else if (committed is { Change: CibChange.ConfirmOff confirm, Refusal: "" }
+                && _confirmedBoots.TryGetValue(confirm, out var boots))
             {
-                Clear(confirm.Node, Cluster[confirm.Node].Truth.Boots);
+                Clear(confirm.Node, boots);
             }
             else if (committed is { Change: CibChange.RecordFencing { State: FencingState.Succeeded } done, Refusal: "" }
                 && moved.View.Cib.Status.Fencing.FirstOrDefault(record =>
