@@ -49,6 +49,9 @@ def main(arguments: list[str]) -> int:
     # here gives the children the default action again.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # Background suites are detached from the terminal, so a hangup does not reach them. Under nohup it stays ignored.
+    if signal.getsignal(signal.SIGHUP) == signal.SIG_DFL:
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
     report = Report()
     try:
         _run(plan, report, progress)

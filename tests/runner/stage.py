@@ -34,17 +34,26 @@ class Stage:
     def run(self, *command: str | Path, env: Mapping[str, str] | None = None) -> tuple[int, str]:
         """Runs a command in the checkout's root, appends its output to the log, and returns status and output."""
         words = [str(word) for word in command]
+        is_background = os.nice(0) > os.getpriority(os.PRIO_PROCESS, os.getpid())
         # A file, not a pipe: build servers outlive the command and would keep a pipe open.
         with (self.directory / "output.log").open("a+b", buffering=0) as log:
             log.write(f"$ {shlex.join(words)}\n".encode())
             start = log.tell()
             try:
                 process = subprocess.Popen(
-                    words, cwd=ROOT, env={**os.environ, **(env or {})}, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                    words,
+                    cwd=ROOT,
+                    env={**os.environ, **(env or {})},
+                    stdin=subprocess.DEVNULL,
+                    stdout=log,
+                    stderr=log,
+                    start_new_session=is_background,
                 )
             except OSError as error:
                 raise StageError(f"Cannot run {words[0]}: {error.strerror}.") from error
             _running.add(process)
+            if is_background:
+                _lower_autogroup_priority(process.pid)
             status = process.wait()
             _running.remove(process)
             log.seek(start)
@@ -62,6 +71,17 @@ def terminate_commands() -> None:
     for pid in [pid for process in list(_running) for pid in _tree(process.pid)]:
         with suppress(ProcessLookupError):
             os.kill(pid, signal.SIGTERM)
+
+
+def _lower_autogroup_priority(pid: int) -> None:
+    """Gives the process's autogroup the calling thread's nice value.
+
+    With autogroups (see sched(7)), Linux divides CPU time equally between the groups that setsid creates, and a nice
+    value counts only within a group. A background suite would take as much CPU time as an emulated guest.
+    """
+    # This fails if the kernel has no autogroups or the process has already exited.
+    with suppress(OSError):
+        Path(f"/proc/{pid}/autogroup").write_text(str(os.nice(0)), encoding="ascii")
 
 
 def _tree(pid: int) -> list[int]:
