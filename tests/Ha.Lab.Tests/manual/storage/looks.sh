@@ -61,5 +61,7 @@ write_is_refused() {
   [ $status = 24 ]
 }
 
-# The output of ha check has no finding, except that an emulated agent was too slow to describe its parameters.
-no_findings() { ! grep -E '^(warning|error) ' "$1" | grep -v 'HA2127 .* did not return its metadata within'; }
+# The output of ha check has no finding, except that an emulated agent or systemd was too slow to describe a resource.
+no_findings() {
+  ! grep -E '^(warning|error) ' "$1" | grep -vE 'HA2127 .* (did not return its metadata within|validate-all timed out after)'
+}
