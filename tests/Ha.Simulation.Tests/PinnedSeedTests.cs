@@ -45,6 +45,7 @@ public sealed class PinnedSeedTests
     [InlineData(15061)]
     [InlineData(1000021)]
     [InlineData(70557628)]
+    [InlineData(81010347)]
     public void What_was_found_once_is_gone(int seed)
     {
         foreach (var isEmbedded in (bool[])[false, true])

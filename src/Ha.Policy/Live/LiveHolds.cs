@@ -137,6 +137,12 @@ internal sealed class LiveHolds
             holds.Add(new Hold(why, null));
         }
 
+        if (action.Is(Tasks.Start) && _pendingNodes.Count > 0 && CloneLimits.ExceededWith(resource) is { } pending)
+        {
+            var text = $"starting it could exceed clone-max: an instance may still be running on {pending.Name}, whose ha daemon has not joined the cluster yet";
+            holds.Add(new Hold(new Why(Cause.NodePending, text), null));
+        }
+
         if (action.Is(Tasks.Start) && _withoutBgp.Contains((InstanceId.ResourceOf(resource.HistoryId), node.Name)))
         {
             holds.Add(new Hold(new Why(Cause.WaitsForBgp, $"it is waiting for a BGP session on {node.Name}"), null));
