@@ -137,10 +137,9 @@ internal sealed class LiveHolds
             holds.Add(new Hold(why, null));
         }
 
-        if (action.Is(Tasks.Start) && _pendingNodes.Count > 0 && CloneLimits.ExceededWith(resource) is { } pending)
+        if (action.Is(Tasks.Start) && CloneLimits.OfStart(resource) is { } limit)
         {
-            var text = $"starting it could exceed clone-max: an instance may still be running on {pending.Name}, whose ha daemon has not joined the cluster yet";
-            holds.Add(new Hold(new Why(Cause.NodePending, text), null));
+            holds.Add(new Hold(limit, null));
         }
 
         if (action.Is(Tasks.Start) && _withoutBgp.Contains((InstanceId.ResourceOf(resource.HistoryId), node.Name)))
@@ -293,10 +292,9 @@ internal sealed class LiveHolds
     // but the promotion of a running instance is not.
     private void AddPromotionHolds(PolicyResource resource, List<Hold> holds)
     {
-        if (PromotedOnPendingNode(resource) is { } held)
+        if (CloneLimits.OfPromotion(resource) is { } limit)
         {
-            var why = new Why(Cause.NodePending, $"it might already be promoted on {held.Name}, whose ha daemon has not joined the cluster yet");
-            holds.Add(new Hold(why, null));
+            holds.Add(new Hold(limit, null));
         }
 
         foreach (var node in _run.Options.IsProbing ? _run.Nodes : [])
@@ -350,39 +348,6 @@ internal sealed class LiveHolds
         {
             _cloneStarts.Add(action);
         }
-    }
-
-    // Returns a pending node (one whose daemon has not joined) with a promoted instance, if another promotion would
-    // exceed promoted-max; otherwise null. That instance cannot be demoted yet but still counts. The "demote before
-    // promote" ordering does not help, because it applies only if both actions are scheduled.
-    private static PolicyNode? PromotedOnPendingNode(PolicyResource resource)
-    {
-        var clone = resource.Parent;
-        while (clone is not null && clone.Kind != ResourceKind.Clone)
-        {
-            clone = clone.Parent;
-        }
-
-        if (clone?.Clone is not { IsPromotable: true } settings)
-        {
-            return null;
-        }
-
-        var count = 0;
-        PolicyNode? first = null;
-        foreach (var other in PolicyRun.AllOf(clone))
-        {
-            if (other.Source.Id != resource.Source.Id)
-            {
-                continue;
-            }
-
-            var lost = other.Role == Role.Promoted ? other.ActiveOn.Find(node => node.IsPending) : null;
-            first ??= lost;
-            count += lost is not null || other.NextRole == Role.Promoted ? 1 : 0;
-        }
-
-        return count > settings.PromotedMax ? first : null;
     }
 
     private Why OfStart(PolicyResource resource)
