@@ -46,6 +46,7 @@ public sealed class PinnedSeedTests
     [InlineData(1000021)]
     [InlineData(70557628)]
     [InlineData(81010347)]
+    [InlineData(81010866)]
     public void What_was_found_once_is_gone(int seed)
     {
         foreach (var isEmbedded in (bool[])[false, true])

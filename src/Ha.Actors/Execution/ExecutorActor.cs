@@ -17,8 +17,6 @@ namespace Ha.Actors.Execution;
 /// dropped when a new epoch starts, because it would otherwise run on an outdated intent.</para>
 /// <para>Only one operation runs per resource at a time. Agents are not written to handle a monitor that overlaps a
 /// start or stop.</para>
-/// <para>A result is kept and proposed again until it is committed or rejected. Otherwise a lost message would leave
-/// the operation pending forever and block everything that depends on it.</para>
 /// <para>In each epoch, the node proposes a node report (<c>ReportNode</c>) that lists its running, queued and
 /// recurring operations and its uncommitted results. The CIB drops all other pending entries of this node, and the
 /// scheduler plans them again.</para>
@@ -41,9 +39,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly Dictionary<string, OperationIntent> _running = new(StringComparer.Ordinal);
     /// <summary>The operations that wait for their resource to become free, by resource ID, in order.</summary>
     private readonly Dictionary<string, Queue<QueuedOperation>> _queued = new(StringComparer.Ordinal);
-    /// <summary>The results that are not committed yet, by operation ID. They are proposed again in each new
-    /// epoch.</summary>
-    private readonly Dictionary<string, PendingResult> _results = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _replica;
     private readonly NodePorts _ports;
@@ -146,7 +141,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         switch (answer.Request.Change)
         {
             case CibChange.RecordResult result:
-                OnResultAnswer(result.Entry.TransitionKey, answer.Outcome);
+                OnResultAnswer(result, answer);
                 break;
             case CibChange.ReportNode or CibChange.RecordIntent:
                 if (answer.Outcome is not ChangeOutcome.Ok && answer.Request.RequestId == _reportId)
@@ -283,11 +278,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _reportId = $"{Incarnation}-report-{active.Number}-{++_serial}";
         _replica.Tell(new ReplicaMessage.Propose(
             _reportId, _self, new CibChange.ReportNode(_self, Incarnation, doing, _view.Cib.Status.Sequence, Now),
-            s_changeDeadline));
-        foreach (var result in _results.Values.ToList())
+            s_changeDeadline)
         {
-            Send(result);
-        }
+            OnlyInEpoch = active.Number,
+        });
+        ProposeResultsAgain();
     }
 
     private void Begin(OperationIntent intent, bool yieldsToOthers)
@@ -406,38 +401,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         RunNext(intent.ResourceId);
         StopLocally();
-    }
-
-    private void SubmitResult(OperationIntent intent, CibChange.RecordResult change)
-    {
-        var result = new PendingResult(intent, change);
-        _results[intent.Id] = result;
-        Send(result);
-    }
-
-    private void Send(PendingResult result)
-    {
-        if (_view is { IsActive: true })
-        {
-            _replica.Tell(new ReplicaMessage.Propose(
-                $"{Incarnation}-r-{result.Intent.Id}-{result.Change.Entry.LastRun}-{_serial++}", _self, result.Change,
-                _view.Scaled(s_changeDeadline)));
-        }
-    }
-
-    /// <summary>Forgets a result once it is committed or definitely rejected, and otherwise proposes it
-    /// again.</summary>
-    private void OnResultAnswer(string operationId, ChangeOutcome outcome)
-    {
-        if (outcome is ChangeOutcome.Ok
-            || (outcome is ChangeOutcome.Fail { IsLate: false } && _view is { IsActive: true }))
-        {
-            _results.Remove(operationId);
-        }
-        else if (_results.TryGetValue(operationId, out var result))
-        {
-            Send(result);
-        }
     }
 
     private void EnqueueRecurring(string key)

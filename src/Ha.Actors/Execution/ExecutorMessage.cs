@@ -59,6 +59,3 @@ public sealed record NodeEnding(bool IsClean, string Text)
     /// <see cref="LeaveStep.End.MayDisarm"/>.</summary>
     public bool MayDisarm { get; init; }
 }
-
-/// <summary>An operation result that is not committed yet.</summary>
-internal sealed record PendingResult(OperationIntent Intent, CibChange.RecordResult Change);

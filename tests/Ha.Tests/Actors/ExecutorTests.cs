@@ -12,10 +12,9 @@ namespace Ha.Tests.Actors;
 /// <summary>One executor alone: the test is its replica.</summary>
 public sealed class ExecutorTests : PatientTestKit, IResourceAgents
 {
-    private static readonly EpochState.Active s_epoch = new(3, ["n1"], "n1");
-
     private readonly TestProbe _replica;
     private readonly IActorRef _executor;
+    private EpochState.Active _epoch = new(3, ["n1"], "n1");
 
     public ExecutorTests()
     {
@@ -73,9 +72,74 @@ public sealed class ExecutorTests : PatientTestKit, IResourceAgents
         _replica.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
     }
 
+    [Fact]
+    public void A_result_is_proposed_once_in_each_epoch_and_only_for_that_epoch()
+    {
+        Assert.Equal(3, Report().OnlyInEpoch);
+        var first = Run("vip", "monitor", 1);
+        Assert.Equal(3, first.OnlyInEpoch);
+
+        _epoch = _epoch with { Number = 4 };
+        Assert.Equal(4, Report().OnlyInEpoch);
+        var second = NextProposal();
+        Assert.Equal((first.Change, 4), (second.Change, second.OnlyInEpoch));
+
+        _replica.Reply(new ChangeAnswer(first, new ChangeOutcome.Fail("the epoch has ended") { IsLate = true }));
+        Assert.Equal("db start", Describe(Run("db", "start", 2)));
+    }
+
+    [Fact]
+    public void A_result_is_not_proposed_again_after_a_later_one_of_its_resource()
+    {
+        Report();
+        var probe = Run("vip", "monitor", 1);
+        Run("vip", "start", 2);
+        _replica.Reply(new ChangeAnswer(probe, new ChangeOutcome.Unknown(probe.RequestId)));
+
+        _epoch = _epoch with { Number = 4 };
+        Assert.IsType<CibChange.ReportNode>(Report().Change);
+        Assert.Equal("vip start", Describe(NextProposal()));
+        Assert.Equal("db start", Describe(Run("db", "start", 3)));
+    }
+
+    [Fact]
+    public void A_new_epoch_gets_the_uncommitted_results_in_their_original_order()
+    {
+        Report();
+        var committed = Run("db", "start", 1);
+        Run("vip", "start", 2);
+        _replica.Reply(new ChangeAnswer(committed, new ChangeOutcome.Ok(3, 4)));
+        Run("vip", "notify", 3);
+
+        _epoch = _epoch with { Number = 4 };
+        Report();
+        Assert.Equal(["vip start", "vip notify"], [Describe(NextProposal()), Describe(NextProposal())]);
+    }
+
     Task<AgentResult> IResourceAgents.Run(AgentRequest request, CancellationToken cancel) =>
         Task.FromResult(new AgentResult(OperationStatus.Done, 0, "", TimeSpan.FromMilliseconds(1)));
 
+    private static string Describe(ReplicaMessage.Propose proposal)
+    {
+        var result = Assert.IsType<CibChange.RecordResult>(proposal.Change);
+        return $"{result.ResourceId} {result.Entry.Operation}";
+    }
+
+    private ReplicaMessage.Propose NextProposal() => _replica.ExpectMsg<ReplicaMessage.Propose>();
+
+    private ReplicaMessage.Propose Report()
+    {
+        Move([]);
+        return NextProposal();
+    }
+
+    private ReplicaMessage.Propose Run(string resource, string operation, int number)
+    {
+        var intent = Samples.Intent("n1", resource, operation, $"{resource}:{number}:0:x");
+        Move([new CommittedChange(_epoch.Number, number, $"c{number}", "n1", intent, "")]);
+        return NextProposal();
+    }
+
     private void Move(ValueList<CommittedChange> changes) => _executor.Tell(
-        new ReplicaEvent.StateChanged(new ReplicaView("n1", Cib.Empty, s_epoch, 1, ["n1"]), changes), _replica.Ref);
+        new ReplicaEvent.StateChanged(new ReplicaView("n1", Cib.Empty, _epoch, 1, ["n1"]), changes), _replica.Ref);
 }
