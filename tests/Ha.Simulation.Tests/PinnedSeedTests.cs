@@ -47,6 +47,7 @@ public sealed class PinnedSeedTests
     [InlineData(70557628)]
     [InlineData(81010347)]
     [InlineData(81010866)]
+    [InlineData(10769)]
     public void What_was_found_once_is_gone(int seed)
     {
         foreach (var isEmbedded in (bool[])[false, true])

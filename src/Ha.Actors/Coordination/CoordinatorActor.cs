@@ -17,11 +17,13 @@ namespace Ha.Actors.Coordination;
 /// is committed. An isolated coordinator cannot commit, so it cannot start anything.</para>
 /// <para>Only one batch of changes is in flight at a time. Otherwise the next plan would not include the pending
 /// intents, and could start the same resource on a second node.</para>
+/// <para>A change may be appended only in the epoch in which it was planned. Another coordinator may have acted in a
+/// later epoch, so an old start could run a resource on a second node.</para>
 /// <para>Progress is recorded in the CIB, not in this actor. After a failover, the new coordinator plans from the CIB
 /// and continues where the old one stopped. Only the <see cref="RunningTransition"/> is local.</para>
 /// <para>To save a disk write on the failover path, the coordinator may plan for the entry that directly follows the
-/// commit index before it is committed. The resulting changes are restricted to the current epoch, so they follow that
-/// entry in the log or are dropped. Otherwise a start could be committed without the stop that it depends on.</para>
+/// commit index before it is committed. Within the epoch, the resulting changes follow that entry in the log or are
+/// dropped. A start is therefore never committed without the stop that it depends on.</para>
 /// <para>Fencing is never requested from an uncommitted entry; see
 /// <see cref="CoordinatorRules.MayFollowUncommitted"/>.</para>
 /// <para>A change that fails or has an unknown outcome triggers a new plan, and a timer covers decisions that depend on
@@ -191,7 +193,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
 
         _isDirty = false;
         var running = _running;
-        ProposeChanges(view, ChangesOf(view, ref running), running, onlyInEpoch: 0);
+        ProposeChanges(view, ChangesOf(view, ref running), running);
     }
 
     // Plans for an operation result, fencing result or administrator request before its log entry is committed. The
@@ -220,7 +222,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         if (CoordinatorRules.MayFollowUncommitted(changes))
         {
             _plannedAhead = (epoch.Number, uncommitted.Index);
-            ProposeChanges(next, changes, running, epoch.Number);
+            ProposeChanges(next, changes, running);
         }
     }
 
@@ -234,11 +236,9 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
             CoordinatorRules.CompletedRequests(() => PlanOf(view.Cib, now), view.Cib, now, running));
     }
 
-    private void ProposeChanges(
-        ReplicaView view, ValueList<CibChange> changes, RunningTransition running, long onlyInEpoch)
+    private void ProposeChanges(ReplicaView view, ValueList<CibChange> changes, RunningTransition running)
     {
         Must.Hold(_inFlight == 0 && view.IsCoordinator);
-        Must.Hold(onlyInEpoch == 0 || CoordinatorRules.MayFollowUncommitted(changes));
         _running = running;
         _nextPlanAt = Context.Now + s_minPlanInterval
             + (s_pausePerAction * Math.Max(0, running.Graph.Actions.Count - LargeGraph));
@@ -254,7 +254,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
             replica.Tell(new ReplicaMessage.Propose(
                 $"{incarnation}-c{_requests++}", view.Self, change, view.Scaled(s_changeDeadline))
             {
-                OnlyInEpoch = onlyInEpoch,
+                OnlyInEpoch = ((EpochState.Active)view.Epoch).Number,
             });
         }
 
