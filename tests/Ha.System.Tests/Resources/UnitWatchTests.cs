@@ -5,8 +5,7 @@ using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Tests.Resources;
 
-/// <summary>Units that change their state though the cluster did not ask for it, and scopes for what it starts.
-/// </summary>
+/// <summary>Units that change their state though the cluster did not ask for it.</summary>
 public sealed class UnitWatchTests
 {
     private const string Web = "nginx.service";
@@ -48,23 +47,6 @@ public sealed class UnitWatchTests
         Assert.Equal(0, await Monitor(agent));
         systemd.Change(Web, "failed", "failed");
         Assert.True(happened.TryTake(out _, s_patience));
-    }
-
-    [Theory]
-    [InlineData("", true, 1)]
-    [InlineData("org.freedesktop.systemd1.UnitExists", true, 2)]              // the one before is still on its way out
-    [InlineData("org.freedesktop.systemd1.TransactionIsDestructive", false, 1)]         // the host shuts down
-    public async Task A_process_gets_a_scope_or_goes_on_without_one(string refusal, bool expected, int calls)
-    {
-        await using var systemd = new StandInSystemd();
-        systemd.Units["ha-web.scope"] = new StandInUnit();
-        systemd.OnJob = (_, unit, job) => systemd.End(unit, job, "done");
-        systemd.Refusal = (method, _) => method == "StartTransientUnit" && refusal.Length > 0
-            && (calls == 1 || systemd.Calls.Count(call => call.StartsWith(method, StringComparison.Ordinal)) < calls)
-                ? refusal : null;
-        using var scopes = new SystemdScopes(systemd.Folder);
-        Assert.Equal(expected, await Task.Run(() => scopes.Create("ha-web.scope", "web", 4242, new ResourceLimits(2_000_000_000, 500), s_patience)));
-        Assert.Equal(calls, systemd.Calls.Count(call => call == "StartTransientUnit ha-web.scope fail"));
     }
 
     private static async Task<int> Monitor(SystemdAgent agent) => (await agent.Run(

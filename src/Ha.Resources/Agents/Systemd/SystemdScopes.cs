@@ -6,10 +6,14 @@ namespace Ha.Resources.Agents.Systemd;
 /// <summary>Creates systemd scopes, which are units for processes that systemd did not start itself. Source:
 /// systemd.scope(5).</summary>
 /// <param name="runDirectory">The runtime directory that contains systemd's sockets, normally /run.</param>
-internal sealed class SystemdScopes(string runDirectory) : IDisposable
+/// <param name="isEmpty">Returns true if the scope with the given name has a cgroup without any process.</param>
+internal sealed class SystemdScopes(string runDirectory, Func<string, bool> isEmpty) : IDisposable
 {
     /// <summary>The slice in which the scopes are created, which is the same as for the host's services.</summary>
     public const string Slice = "system.slice";
+
+    /// <summary>How often an old scope may prevent the creation before it is stopped, if it is empty.</summary>
+    private const int AttemptsBeforeStop = 3;
 
     /// <summary>The timeout for creating a scope. It takes a few milliseconds unless systemd is busy.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(2);
@@ -29,8 +33,8 @@ internal sealed class SystemdScopes(string runDirectory) : IDisposable
     /// <param name="unit">The scope's name.</param>
     /// <param name="resource">The resource ID, for the scope's description.</param>
     /// <param name="limits">The memory and task limits of the scope.</param>
-    /// <returns>False if systemd did not create the scope in time.</returns>
-    public bool Create(string unit, string resource, int process, ResourceLimits limits, TimeSpan timeout)
+    /// <returns>Why the scope was not created, or empty if it was.</returns>
+    public string Create(string unit, string resource, int process, ResourceLimits limits, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout < s_limit ? timeout : s_limit);
         return Create(unit, PropertiesOf(resource, process, limits), limit.Token).GetAwaiter().GetResult();
@@ -39,14 +43,23 @@ internal sealed class SystemdScopes(string runDirectory) : IDisposable
     /// <summary>Closes the connection to systemd. Existing scopes are unaffected.</summary>
     public void Dispose() => _bus.Dispose();
 
-    private async Task<bool> Create(string unit, ValueList<DbusValue> properties, CancellationToken limit)
+    private async Task<string> Create(string unit, ValueList<DbusValue> properties, CancellationToken limit)
     {
-        while (!limit.IsCancellationRequested)
+        var isStopped = false;
+        for (var attempt = 0; ; attempt++)
         {
-            var (connection, _) = await _bus.Connect(limit);
+            var (connection, error) = await _bus.Connect(limit);
             if (connection is null)
             {
-                return false;
+                return error;
+            }
+
+            // systemd removes a scope when the kernel reports that its cgroup has become empty. Without that report,
+            // as when the scope's only process was already a zombie, the scope stays active until it is stopped.
+            if (attempt >= AttemptsBeforeStop && !isStopped && isEmpty(unit))
+            {
+                isStopped = true;
+                await _bus.Submit(connection, "StopUnit", unit, "replace", limit);
             }
 
             // Skip decoding PropertiesChanged: systemd sends all properties of a new scope several times before it
@@ -61,20 +74,26 @@ internal sealed class SystemdScopes(string runDirectory) : IDisposable
             switch (await _bus.StartScope(connection, unit, properties, limit))
             {
                 case UnitReply<string>.Answered job:
-                    return await IsDone(connection, watch, job.Value, limit);
+                    return await AwaitJob(connection, watch, job.Value, limit);
                 case UnitReply<string>.Refused refused
                     when refused.Name.EndsWith(".UnitExists", StringComparison.Ordinal):
                     await watch.Wait(s_retryInterval, limit);
                     break;
-                default:
-                    return false;
+                case UnitReply<string>.Refused refused:
+                    return $"systemd refused to create it ({refused.Text})";
+                case UnitReply<string>.Lost lost when attempt == 0 || !limit.IsCancellationRequested:
+                    return lost.Reason;
+            }
+
+            if (limit.IsCancellationRequested)
+            {
+                return "systemd has not removed an older unit of that name";
             }
         }
-
-        return false;
     }
 
-    private static async Task<bool> IsDone(
+    // Returns why the job did not succeed, or empty if it did.
+    private static async Task<string> AwaitJob(
         DbusConnection connection, DbusWatch watch, string job, CancellationToken limit)
     {
         while (!limit.IsCancellationRequested && connection.DisconnectReason.Length == 0)
@@ -84,12 +103,14 @@ internal sealed class SystemdScopes(string runDirectory) : IDisposable
             {
                 if (SystemdBus.JobOf(signal!) is { } ended && ended.Job == job)
                 {
-                    return ended.Result == "done";
+                    return ended.Result == "done"
+                        ? ""
+                        : $"its start job ended with the result '{SafeText.Of(ended.Result)}'";
                 }
             }
         }
 
-        return false;
+        return connection.DisconnectReason is { Length: > 0 } reason ? reason : "its start job did not end in time";
     }
 
     // Returns the scope's properties. Before and After order the host shutdown: the daemon stops first, so that it can

@@ -92,6 +92,10 @@ internal static class Cgroup
     public static bool IsPopulated(string directory) =>
         Lines(Path.Combine(directory, "cgroup.events")).Contains("populated 1", StringComparer.Ordinal);
 
+    /// <summary>True if the cgroup exists, and neither it nor one of its descendants contains a process.</summary>
+    public static bool IsEmpty(string directory) =>
+        Lines(Path.Combine(directory, "cgroup.events")).Contains("populated 0", StringComparer.Ordinal);
+
     /// <summary>Returns the processes in the cgroup and its descendants.</summary>
     public static IReadOnlyList<ProcessStat> Processes(string directory)
     {

@@ -53,8 +53,8 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
 
     /// <summary>Moves a process into the resource's scope, using a prepared scope if there is one and otherwise
     /// creating it. Blocks the calling thread.</summary>
-    /// <returns>False if systemd did not create the scope in time.</returns>
-    public bool Attach(string resource, int process, ResourceLimits limits, TimeSpan timeout)
+    /// <returns>Why the process is not in the scope, or empty if it is.</returns>
+    public string Attach(string resource, int process, ResourceLimits limits, TimeSpan timeout)
     {
         PreparedScope? kept;
         lock (_gate)
@@ -63,14 +63,15 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
             _prepared.Remove(resource, out kept);
         }
 
-        var isIn = (kept is not null && ReplacePlaceholder(resource, kept, process, limits))
-            || scopes.Create(CgroupRules.ScopeOf(resource), resource, process, limits, timeout);
+        var error = kept is not null && ReplacePlaceholder(resource, kept, process, limits)
+            ? ""
+            : scopes.Create(CgroupRules.ScopeOf(resource), resource, process, limits, timeout);
         lock (_gate)
         {
             _entering.Remove(resource);
         }
 
-        return isIn;
+        return error;
     }
 
     private bool ReplacePlaceholder(string resource, PreparedScope kept, int process, ResourceLimits limits)
@@ -94,8 +95,9 @@ internal sealed class PreparedScopes(SystemdScopes scopes, Func<string, string> 
         {
             // Use the scope only on a pure cgroup v2 host. If systemd also uses v1 hierarchies, only systemd can move a
             // process into all of them.
-            if (scopes.Create(unit, resource, sleeper, kept.Limits, s_usable) && Cgroup.Lines($"/proc/{sleeper}/cgroup")
-                .Count(line => line.EndsWith(unit, StringComparison.Ordinal)) == 1)
+            if (scopes.Create(unit, resource, sleeper, kept.Limits, s_usable).Length == 0
+                && Cgroup.Lines($"/proc/{sleeper}/cgroup")
+                    .Count(line => line.EndsWith(unit, StringComparison.Ordinal)) == 1)
             {
                 kept.Sleeper.SetResult(ProcessStat.Find(sleeper));
             }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Systemd;
@@ -29,6 +30,7 @@ public sealed class ResourceCgroups : IDisposable
     private readonly CgroupAttachWarmer _warmer;
     private readonly Lock _changing = new();
     private readonly HashSet<string> _stopped = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _scopeErrors = new(StringComparer.Ordinal);
     private readonly ITimer _sweeper;
     private readonly SystemdScopes _scopes;
     private readonly PreparedScopes _ready;
@@ -45,7 +47,7 @@ public sealed class ResourceCgroups : IDisposable
         _watch = new ServiceWatch(happened, time);
         _warmer = new CgroupAttachWarmer(time);
         _sweeper = time.CreateTimer(_ => Sweep(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _scopes = new SystemdScopes(runDirectory);
+        _scopes = new SystemdScopes(runDirectory, IsEmptyScope);
         _ready = new PreparedScopes(_scopes, ScopeCgroupOf, time);
         var own = Cgroup.DirectoryOf("self");
         // Outside a systemd service, use a uniquely named child cgroup, because the daemon may share its cgroup with
@@ -178,6 +180,8 @@ public sealed class ResourceCgroups : IDisposable
     private string ScopeCgroupOf(string resource) =>
         _slice.Length == 0 ? "" : Path.Combine(_slice, CgroupRules.ScopeOf(resource));
 
+    private bool IsEmptyScope(string unit) => Cgroup.IsEmpty(Path.Combine(_slice, unit));
+
     // Returns the cgroup in which the resource has running processes, or empty if there is none.
     private string PopulatedCgroupOf(string resource) =>
         _slice.Length > 0 && _ready.IsInUse(resource) ? ScopeCgroupOf(resource)
@@ -204,7 +208,7 @@ public sealed class ResourceCgroups : IDisposable
         }
 
         var limits = mayLeave ? LimitsOf(resource) : ResourceLimits.None;
-        if (mayLeave && _slice.Length > 0 && _ready.Attach(resource, process, limits, request.Timeout))
+        if (mayLeave && _slice.Length > 0 && TryAttachToScope(request, process, limits))
         {
             return ApplyLimits(resource, ScopeCgroupOf(resource), limits);
         }
@@ -216,6 +220,27 @@ public sealed class ResourceCgroups : IDisposable
                 ? ApplyLimits(resource, plain, limits)
                 : "";
         }
+    }
+
+    // Warns if the scope cannot be created, but not again while the reason stays the same.
+    private bool TryAttachToScope(AgentRequest request, int process, ResourceLimits limits)
+    {
+        var resource = request.ResourceId;
+        var error = _ready.Attach(resource, process, limits, request.Timeout);
+        if (error.Length == 0)
+        {
+            _scopeErrors.TryRemove(resource, out _);
+            return true;
+        }
+
+        if (_scopeErrors.GetValueOrDefault(resource) != error)
+        {
+            _scopeErrors[resource] = error;
+            var unit = CgroupRules.ScopeOf(resource);
+            Warn($"The systemd scope {unit} was not created: {error}. {resource} runs in a cgroup below the daemon's own instead, and its next start tries again. Check `systemctl status {unit}` on this node.");
+        }
+
+        return false;
     }
 
     private void SweepLater(string resource)

@@ -111,6 +111,22 @@ public sealed class ResourceCgroupsTests : IDisposable
         Directory.Delete(ice);
     }
 
+    [Fact]
+    public async Task A_resource_starts_without_its_scope_if_systemd_is_unreachable_and_one_warning_is_logged()
+    {
+        Directory.CreateDirectory(Path.Combine(_folder.Path, "systemd/system"));
+        var warnings = new ConcurrentQueue<string>();
+        using var groups = new ResourceCgroups("n2", _folder.Path, _happened.Add, TimeProvider.System)
+        {
+            Warn = warnings.Enqueue,
+        };
+        _folder.Ocf("brief", "exit 0");
+        Assert.Equal(0, (await Run("brief", "start", s_patience, groups)).ExitCode);
+        Assert.Equal(0, (await Run("brief", "start", s_patience, groups)).ExitCode);
+        Assert.StartsWith(
+            $"The systemd scope ha-{_name}.scope was not created: cannot connect to systemd", Assert.Single(warnings));
+    }
+
     private static string Guid() => Path.GetRandomFileName()[..8];
 
     private static int Number(string file) => int.Parse(File.ReadAllText(file));
