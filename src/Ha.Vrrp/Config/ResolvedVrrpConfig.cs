@@ -19,6 +19,14 @@ public sealed record ResolvedVrrpConfig(
     /// <summary>The load balancers.</summary>
     public IReadOnlyList<Balancer> Balancers { get; init; } = [];
 
+    /// <summary>The balancers that listen on an address that no router has. Empty if there are no routers, because such
+    /// a host gets its addresses by other means.</summary>
+    public IEnumerable<Balancer> BalancersWithoutRouter => Routers.Count == 0 ? []
+        : Balancers.ExceptBy(
+            Routers.SelectMany(router => router.Source.Addresses.Concat(router.Source.MoreAddresses))
+                .Select(one => EndpointText.Address(one.Text.Split('/', ' ')[0])),
+            balancer => balancer.Listen.Address);
+
     /// <summary>The interfaces that carry advertisements or a virtual IP.</summary>
     public IEnumerable<string> InterfaceNames => Routers.Select(router => router.Settings.Interface)
         .Concat(Routers.SelectMany(router => router.Settings.Addresses).Select(address => address.Interface))

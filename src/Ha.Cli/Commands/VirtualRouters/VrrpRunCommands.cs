@@ -130,7 +130,7 @@ internal static class VrrpRunCommands
                     call.Note($"warning: router '{router}' would wait instead of starting if you ran this file now. {reason}");
                 }
 
-                foreach (var balancer in WithoutRouter(plan))
+                foreach (var balancer in plan.BalancersWithoutRouter)
                 {
                     call.Note($"warning: no virtual router on this host has the address {balancer.Listen.Address}, on which the balancer '{balancer.Id}' listens. Correct 'listen', unless that is intended.");
                 }
@@ -150,13 +150,6 @@ internal static class VrrpRunCommands
         });
         return command;
     }
-
-    // A file without routers relies on other means for its addresses.
-    private static IEnumerable<Balancer> WithoutRouter(ResolvedVrrpConfig plan) => plan.Routers.Count == 0 ? []
-        : plan.Balancers.ExceptBy(
-            plan.Routers.SelectMany(router => router.Source.Addresses.Concat(router.Source.MoreAddresses))
-                .Select(one => EndpointText.Address(one.Text.Split('/', ' ')[0])),
-            balancer => balancer.Listen.Address);
 
     /// <summary>Reads and resolves a file, and prints its errors and warnings.</summary>
     /// <param name="addressesOf">Returns an interface's addresses; null to skip the checks against this host.</param>
