@@ -39,7 +39,7 @@ internal sealed class LiveHolds
     {
         _run = run;
         _unfencing = UnfenceableNodes.ReportsOf(run);
-        _withoutBgp = RoutedAddressBans.WaitingStarts(run.Cib);
+        _withoutBgp = RoutedAddressPlacement.WaitingStarts(run.Cib);
         _failedFencings = new FailedFencings(run);
         _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
         _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));

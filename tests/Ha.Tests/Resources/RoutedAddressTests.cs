@@ -152,7 +152,7 @@ public sealed class RoutedAddressTests
             Configuration = configuration.Configuration!,
             Status = new Status { Nodes = states.ToValueList() },
         };
-        Assert.Equal(banned, string.Join(' ', RoutedAddressBans.Of(cib).Select(ban => ban.Node)));
+        Assert.Equal(banned, string.Join(' ', RoutedAddressPlacement.Bans(cib).Select(ban => ban.Node)));
     }
 
     [Theory]
@@ -186,7 +186,8 @@ public sealed class RoutedAddressTests
             Configuration = configuration.Configuration!,
             Status = new Status { Nodes = states.ToValueList() },
         };
-        Assert.Equal(waiting, string.Join(' ', RoutedAddressBans.WaitingStarts(cib).Select(one => one.Node).Order()));
+        Assert.Equal(
+            waiting, string.Join(' ', RoutedAddressPlacement.WaitingStarts(cib).Select(one => one.Node).Order()));
     }
 
     [Theory]

@@ -2,11 +2,12 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Policy.Live;
 
-/// <summary>Keeps a virtual IP that is announced by BGP off the nodes that have no BGP session. Otherwise a failback or
-/// a move would stop it where it works, only for the start to fail.</summary>
+/// <summary>Keeps a virtual IP that is announced by BGP off the nodes that have no BGP session, and delays its
+/// start if only such nodes remain. Otherwise a failback or a move would stop it where it works, only for the start to
+/// fail.</summary>
 /// <remarks>No node is banned unless another has a session, so an outage of the routers stops nothing. The holder is
 /// never banned: its agent decides when a lost session is a failure.</remarks>
-internal static class RoutedAddressBans
+internal static class RoutedAddressPlacement
 {
     // Set by ha:vip to the address families for which the node has a stable session.
     private const string SessionAttribute = "vip-bgp";
@@ -14,7 +15,7 @@ internal static class RoutedAddressBans
     // Set by ha:vip to the address families for which the node has no session now.
     private const string OutageAttribute = "vip-bgp-down";
 
-    public static IEnumerable<LocationConstraint> Of(Cib cib)
+    public static IEnumerable<LocationConstraint> Bans(Cib cib)
     {
         var members = MembersOf(cib);
         return !members.Exists(state => state.Attributes.FindFirst(SessionAttribute) is not null) ? [] :
