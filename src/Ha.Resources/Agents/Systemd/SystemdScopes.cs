@@ -81,6 +81,8 @@ internal sealed class SystemdScopes(string runDirectory, Func<string, bool> isEm
                     break;
                 case UnitReply<string>.Refused refused:
                     return $"systemd refused to create it ({refused.Text})";
+
+                // If the time limit ends during a retry, the older unit is the cause, which is reported below.
                 case UnitReply<string>.Lost lost when attempt == 0 || !limit.IsCancellationRequested:
                     return lost.Reason;
             }
