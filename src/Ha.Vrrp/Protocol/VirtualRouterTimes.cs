@@ -50,13 +50,14 @@ public static class VirtualRouterTimes
 
     /// <summary>Returns the effective advertisement interval. It is the configured interval or
     /// <paramref name="floorNs"/>, the shortest that this host can sustain, whichever is longer. The result is rounded
-    /// up to a value that the protocol version can encode.</summary>
+    /// up to a value that the protocol version can encode. Version 2 ignores the floor, because its routers discard an
+    /// advertisement whose interval differs from their own (RFC 3768, section 7.1).</summary>
     public static long IntervalNs(VirtualRouterSettings settings, long floorNs)
     {
-        var (step, max) = settings.Version == 2
-            ? (SecondNs, VrrpCodec.MaxIntervalSeconds * SecondNs)
-            : (CentisecondNs, VrrpCodec.MaxIntervalCs * CentisecondNs);
-        var wanted = Math.Max(settings.IntervalNs, Math.Min(floorNs, max));
+        var (step, max, floor) = settings.Version == 2
+            ? (SecondNs, VrrpCodec.MaxIntervalSeconds * SecondNs, 0)
+            : (CentisecondNs, VrrpCodec.MaxIntervalCs * CentisecondNs, floorNs);
+        var wanted = Math.Max(settings.IntervalNs, Math.Min(floor, max));
         return Math.Min(max, (wanted + step - 1) / step * step);
     }
 

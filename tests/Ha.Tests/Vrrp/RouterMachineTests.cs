@@ -408,11 +408,25 @@ public sealed class RouterMachineTests
         Assert.Equal(Ns(40), VirtualRouterTimes.IntervalNs(settings, Ns(33.5)));
         Assert.Equal(Ns(10), VirtualRouterTimes.IntervalNs(settings, Ns(3)));
         Assert.Equal(Ns(40950), VirtualRouterTimes.IntervalNs(settings, Ns(99_999)));
-        Assert.Equal(Ns(2000), VirtualRouterTimes.IntervalNs(Router(version: 2), Ns(1200)));
         var router = new RouterScript(settings with { Announcements = 1 });
         router.Start();
         router.Do(0, new VirtualRouterEvent { Kind = Kind.FloorChanged, At = Ns(33.5) });
         Assert.Equal("36.09: send(100) install announce Backup->Active(Silence) | 76.09: send(100)", router.RunTo(77));
+    }
+
+    // Other version 2 routers would discard advertisements with a longer interval (R12), and become active too.
+    [Fact]
+    public void F9_version_2_keeps_the_configured_interval_on_a_host_with_late_timers()
+    {
+        var settings = Router(version: 2) with { Announcements = 1 };
+        Assert.Equal(Ns(1000), VirtualRouterTimes.IntervalNs(settings, Ns(1200)));
+        var (late, punctual) = (new RouterScript(settings), new RouterScript(settings));
+        late.Start();
+        punctual.Start();
+        late.Do(0, new VirtualRouterEvent { Kind = Kind.FloorChanged, At = Ns(1200) });
+        var expected = punctual.RunTo(9000);
+        Assert.Contains("Backup->Active", expected, StringComparison.Ordinal);
+        Assert.Equal(expected, late.RunTo(9000));
     }
 
     [Fact]
