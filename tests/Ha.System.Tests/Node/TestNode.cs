@@ -27,6 +27,7 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-api-").FullName;
     private readonly List<EventReply> _events = [];
     private ApiServer? _server;
+    private int _applied;
     private TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private TestNode(Cib cib) => View = ViewOf(cib, new EpochState.Active(3, ["n1", "n2"], "n2"));
@@ -40,6 +41,9 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
 
     /// <summary>Changes that reached the cluster's log.</summary>
     public List<(string Principal, CibChange Change)> Proposed { get; } = [];
+
+    /// <summary>The number of proposed changes that have been applied to the state.</summary>
+    public int Applied => Volatile.Read(ref _applied);
 
     /// <summary>What each resource's processes use.</summary>
     public Dictionary<string, ResourceUsage> Usage { get; } = new(StringComparer.Ordinal);
@@ -121,6 +125,7 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
 
         Become(applied.Cib);
         Revisions.Add(View, [new CommittedChange(3, 8, "i1-p1", principal, change, "")], DateTimeOffset.UnixEpoch);
+        Interlocked.Increment(ref _applied);
         return new ChangeOutcome.Ok(3, View.CommitIndex);
     }
 

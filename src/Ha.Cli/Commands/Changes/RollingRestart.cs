@@ -15,6 +15,9 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
 
     private readonly Invocation _call = CommandRoot.InvocationOf(parsed);
 
+    // The primary at the end of the last step. Only the switchover may change it.
+    private string? _primary;
+
     public static Command Make()
     {
         var (name, flags) = (Arguments.Name("resource", "The database resource"), new ChangeFlags());
@@ -77,6 +80,7 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
             return await SwitchOver(database, _call, cancel);
         }
 
+        _primary = primary;
         foreach (var node in replicas)
         {
             code = code == ExitCode.Ok ? await Restart(database, node, Silent, cancel) : code;
@@ -152,7 +156,16 @@ internal sealed class RollingRestart(ParseResult parsed, ChangeFlags flags, stri
                     ExitCode.NotAchieved, $"The database server on {restarted} does not start, so the rolling restart was stopped. Run 'ha why {database.Id}' for details.");
             }
 
+            // The remaining steps were planned for the earlier roles, and the cause of the failover is unknown.
+            if (restarted is not null && database.Primary is { } successor && successor != _primary)
+            {
+                return _call.Fail(
+                    ExitCode.NotAchieved, $"The primary of {database.Id} moved from {_primary} to {successor} during the restart on {restarted}, so the rolling restart was stopped. "
+                        + "Run 'ha events' to find the cause, then repeat the command.");
+            }
+
             seen = isDone(database) ? seen + 1 : 0;
+            _primary = database.Primary ?? _primary;
         }
 
         return ExitCode.Ok;
