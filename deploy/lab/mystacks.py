@@ -8,6 +8,8 @@ from pgstacks import Ours, Servers
 from stacks import Ha
 
 SERVER = "/usr/sbin/mariadbd"
+# The hosts share /tmp, and a starting server would delete the temporary tables of the others.
+OWN_TMPDIR = "tmpdir = /dev/shm"
 DATA = "/var/lib/mysql"
 CONFIG = "/run/ha-lab/mariadb.cnf"
 MYSQL = os.environ.get("HA_LAB_MYSQL", "")
@@ -21,7 +23,7 @@ class MariadbServers(Servers):
         """Data on the first host, as its package makes it; the others have none, and are copied."""
         with open(os.path.join(self.lab.folder, "mariadb.cnf"), "w", encoding="utf8") as file:
             file.write("\n".join(["[mariadbd]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
-                                  "innodb_log_file_size = 32M", *settings]) + "\n")
+                                  "innodb_log_file_size = 32M", OWN_TMPDIR, *settings]) + "\n")
         for host in self.hosts:
             self.lab.on(host, "chown", "mysql:", DATA)
         self.lab.on(self.hosts[0], "mariadb-install-db", f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}",
@@ -73,7 +75,8 @@ class MysqlServers(MariadbServers):
     def make(self, *settings):
         with open(os.path.join(self.lab.folder, "mariadb.cnf"), "w", encoding="utf8") as file:
             file.write("\n".join(["[mysqld]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
-                                  "loose-innodb_redo_log_capacity = 32M", "loose-mysqlx = 0", "performance_schema = 0", *settings]) + "\n")
+                                  "loose-innodb_redo_log_capacity = 32M", "loose-mysqlx = 0", "performance_schema = 0",
+                                  OWN_TMPDIR, *settings]) + "\n")
         for host in self.hosts:
             self.lab.on(host, "chown", "mysql:", DATA)
         self.lab.on(self.hosts[0], MYSQL, f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}", "--initialize-insecure")

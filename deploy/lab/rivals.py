@@ -81,7 +81,7 @@ class PacemakerMariadb(UnderPacemaker):
                  "insert into gtid_slave_pos values (0, 1, 1, 1);")
         with open(os.path.join(self.lab.folder, "users.sql"), "w", encoding="utf8") as file:
             file.write("use mysql;\nflush privileges;\n" + words.replace("; ", ";\n"))
-        self.lab.on("n1", "sh", "-c", "mariadbd --no-defaults --user=mysql --datadir=\"$1\" --bootstrap < /run/ha-lab/users.sql", "sh", MYSQL)
+        self.lab.on("n1", "sh", "-c", "mariadbd --no-defaults --tmpdir=/dev/shm --user=mysql --datadir=\"$1\" --bootstrap < /run/ha-lab/users.sql", "sh", MYSQL)
         for host in self.hosts:
             place = os.path.join(self.lab.folder, host, "mysql")
             if host != "n1":

@@ -34,7 +34,8 @@ internal sealed partial record LabDatabase(
         """
         chown mysql: /var/lib/mysql
         [ "$(uname -n)" = n1 ] || exit 0
-        printf '[mariadbd]\nskip-name-resolve\ninnodb_log_file_size = 16M\n' > /run/ha-lab/my.cnf
+        # The hosts share /tmp, and a starting server would delete the temporary tables of the others.
+        printf '[mariadbd]\nskip-name-resolve\ninnodb_log_file_size = 16M\ntmpdir = /dev/shm\n' > /run/ha-lab/my.cnf
         mariadb-install-db --defaults-file=/run/ha-lab/my.cnf --user=mysql --datadir=/var/lib/mysql --skip-test-db
         """,
         "mariadb -e 'create database if not exists d; create table if not exists d.t (i int); insert into d.t values (1)'",

@@ -172,7 +172,9 @@ public sealed class HistoryServerTests : IDisposable
             }
             else
             {
-                Run("mariadb-install-db", "--no-defaults", $"--datadir={Data}", "--auth-root-authentication-method=normal", "--user=root");
+                Run(
+                    "mariadb-install-db", "--no-defaults", $"--datadir={Data}", $"--tmpdir={folder}",
+                    "--auth-root-authentication-method=normal", "--user=root");
             }
 
             Start();
@@ -192,7 +194,7 @@ public sealed class HistoryServerTests : IDisposable
                 ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", Postgres("postgres"), "-D", Data, "-p", $"{_port}",
                     "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "fsync=off"]
                 : ["mariadbd", "--no-defaults", "--user=root", $"--datadir={Data}", $"--port={_port}", "--bind-address=127.0.0.1",
-                    $"--socket={_folder}/socket", "--skip-name-resolve"];
+                    $"--socket={_folder}/socket", $"--tmpdir={_folder}", "--skip-name-resolve"];
             _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
             {
                 RedirectStandardError = true, RedirectStandardOutput = true,
