@@ -92,7 +92,11 @@ internal sealed class RedisFollower(RedisServer server)
         // An adopted primary waits for the withdrawal, which shows that this replica will not reconnect again.
         var hasJoined = isListed && (record.Needed > 0 || server.IsComplete(status));
         await facts.Publish(JoinRequest, hasJoined ? null : status.RunId, cancel);
-        server.MayHaveLostWrites = server.MayHaveLostWrites && (isListed || record.Primary == self);
+        if (!isListed && record.Primary != self)
+        {
+            server.Acknowledgments = RedisAcknowledgments.None;
+        }
+
         Error = isListed ? "" : $"waiting for the resource agent on the primary {record.Primary} to enable this replica's login (a Redis ACL user for replication), which it does automatically";
         if (isListed && HasPrimary && facts.Record == record && !MustKeepData(status))
         {
@@ -112,7 +116,7 @@ internal sealed class RedisFollower(RedisServer server)
         if (isPointed && status.IsLinked && (server.IsComplete(status) || _pointedRun == status.RunId))
         {
             server.Files.Write(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
-            (Error, server.MayHaveLostWrites, _backoff) = ("", true, s_firstBackoff);
+            (Error, server.Acknowledgments, _backoff) = ("", RedisAcknowledgments.Possible, s_firstBackoff);
             return;
         }
 
@@ -129,6 +133,7 @@ internal sealed class RedisFollower(RedisServer server)
         }
 
         (_pointedAt, _pointedRun) = (server.Time.GetTimestamp(), status.RunId);
+        server.Acknowledgments = server.Acknowledgments.BeforeConnecting(status);
         if (isPointed)
         {
             // REPLICAOF with an unchanged address does nothing, so detach first to force a reconnect.

@@ -54,9 +54,8 @@ internal sealed class RedisServer : DatabaseServer
     /// <summary>True if the server answered the last status query with BUSY, because a script is running.</summary>
     public bool IsRunningScript { get; private set; }
 
-    /// <summary>True if the server may have lost acknowledged writes in a restart. It becomes false once the committed
-    /// <see cref="SyncRecord"/> lists this node neither as the primary nor as a synchronous standby.</summary>
-    public bool MayHaveLostWrites { get; set; } = true;
+    /// <summary>Whether the server may have acknowledged writes, which it may then have lost in a restart.</summary>
+    public RedisAcknowledgments Acknowledgments { get; set; } = RedisAcknowledgments.Possible;
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
@@ -309,7 +308,7 @@ internal sealed class RedisServer : DatabaseServer
 
         // A replica that was listed only after it started, and has not connected yet, has acknowledged nothing.
         var own = Describe(status);
-        return record is not null && !MayHaveLostWrites && Facts.AcceptedLoss is null
+        return record is not null && !Acknowledgments.ArePossible(status) && Facts.AcceptedLoss is null
             && (own.SystemId == 0 || (own.SystemId == record.SystemId && own.Trust == DataTrust.Partial))
                 ? new DataReport(self, record.SystemId, default, own.IsAtRest) : own;
     }

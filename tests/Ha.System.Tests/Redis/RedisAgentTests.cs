@@ -23,6 +23,7 @@ public sealed class RedisAgentTests
         // The old one comes back, and takes over in order: nothing is missing, also what nobody waited for.
         await farm.Done("n1", "start");
         await farm.Voters("n1", "n3");
+        await farm.Until("n1's promotion score", () => Task.FromResult(farm.IsHeir("n1")));
         Assert.Equal("OK", await farm.Ask("n2", "set c 3"));
         await farm.Done("n2", "demote");
         await farm.Done("n1", "promote");

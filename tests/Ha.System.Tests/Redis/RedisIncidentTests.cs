@@ -63,10 +63,35 @@ public sealed class RedisIncidentTests
         using var farm = await RedisFarm.Make("n1", "n2", "n3");
         await farm.Done("n3", "stop");
         await farm.Voters("n2");
-        await farm.Shell("n3", "rm -r appendonlydir");
+        await farm.Shell("n3", "rm -rf appendonlydir dump.rdb");
         await farm.Ask("n1", "mset a 1 b 2 c 3 d 4 e 5", "config set rdb-key-save-delay 1000000");
         await farm.Done("n3", "start");
         await farm.Answers("n3", "5", "get e");
+    }
+
+    // A server that crashed may have finished its copy and acknowledged writes since the agent last queried it.
+    [Theory, Requires(Need.Redis), InlineData(false), InlineData(true)]
+    public async Task A_replica_that_was_taking_its_first_copy_blocks_a_failover_only_if_it_crashed(bool hasCrashed)
+    {
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
+        await farm.Done("n3", "stop");
+        await farm.Voters("n2");
+        await farm.Shell("n3", "rm -rf appendonlydir dump.rdb");
+        await farm.Ask("n1", "mset a 1 b 2 c 3 d 4 e 5", "wait 1 2000", "config set rdb-key-save-delay 3000000");
+        await farm.Done("n3", "start");
+        await farm.Until("the copy to begin", async () =>
+            (await farm.Ask("n3", "info replication")).Contains("master_sync_in_progress:1", StringComparison.Ordinal));
+        await farm.Kill("n1");
+        if (hasCrashed)
+        {
+            await farm.Kill("n3");
+            await farm.Done("n3", "start");
+        }
+
+        var (code, reason) = await farm.Order("n2", "promote");
+        Assert.True(
+            hasCrashed ? code == 1 && reason.Contains("may exist only on", StringComparison.Ordinal) : code == 0,
+            $"{code} {reason}\n{farm.Log}");
     }
 
     [Fact, Requires(Need.Redis)]

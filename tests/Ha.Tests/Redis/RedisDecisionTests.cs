@@ -201,4 +201,23 @@ public sealed class RedisDecisionTests
             Trust = text.EndsWith('?') ? DataTrust.Partial : DataTrust.Complete,
         };
     }
+
+    [Theory]
+    [InlineData("a", "x", 0, false)]
+    [InlineData("a", "y", 0, true)]
+    [InlineData("a", "x", 9, true)]
+    [InlineData("b", "x", 0, true)]
+    public void A_replica_may_have_acknowledged_writes_before_the_agent_saw_its_link(
+        string run, string replicationId, int offset, bool expected)
+    {
+        static RedisStatus Status(string run, string id, int offset) =>
+            RedisStatus.Parse($"run_id:{run}\nrole:slave\nmaster_replid:{id}\nmaster_repl_offset:{offset}\n")!;
+
+        var (before, now) = (Status("a", "x", 0), Status(run, replicationId, offset));
+        var connecting = RedisAcknowledgments.None.BeforeConnecting(before);
+        Assert.Equal(expected, connecting.ArePossible(now));
+        Assert.Equal(expected, connecting.BeforeConnecting(now).ArePossible(now));
+        Assert.False(RedisAcknowledgments.None.ArePossible(now));
+        Assert.True(RedisAcknowledgments.Possible.BeforeConnecting(now).ArePossible(now));
+    }
 }
