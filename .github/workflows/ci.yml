@@ -34,7 +34,7 @@ jobs:
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]' ||
           '["", "full sim", "full model", "full integration", "full lab", "full matrix", "full fencing",
           "full vrrp", "full routed", "full databases", "full packages", "full manual", "full benchmarks",
-          "full storage", "full pacemaker"]') }}
+          "full drbd", "full shared-disk", "full scsi", "full pacemaker"]') }}
     # The tests install Debian 12 packages, and create namespaces and cgroups.
     container:
       image: debian:12

@@ -10,6 +10,7 @@ LAB = "corosync iproute2 nftables nginx-light openssl procps python3 resource-ag
 DATABASES = "postgresql-15 mariadb-server mariadb-backup redis-server resource-agents-paf"
 PACEMAKER = "pacemaker pacemaker-cli-utils"
 PATRONI = "patroni etcd-server etcd-client python3-etcd python3-psycopg2"
+STORAGE_TIERS = ("full/drbd", "full/shared-disk", "full/scsi")
 DEBIAN_PACKAGES = {
     "gate": f"{LAB} {DATABASES} chromium keepalived libpcap0.8",
     "full/model": "spin gcc libc6-dev",
@@ -23,7 +24,7 @@ DEBIAN_PACKAGES = {
     "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest",
     "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
     "full/manual": f"{LAB} debootstrap curl postgresql-client-15 wrk iperf3",
-    "full/storage": f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs",
+    **dict.fromkeys(STORAGE_TIERS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs"),
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
 }
 DEBIAN_RELEASES = {"full/packages": ("bookworm", "trixie"), "full/benchmarks": ("bookworm",)}
@@ -39,7 +40,7 @@ def install(stage: Stage, tier: str) -> None:
     if tier == "full/manual":
         stage.check("deploy/lab/manual", "root")
         stage.check("deploy/lab/manual", "guest-root")
-    if tier == "full/storage":
+    if tier in STORAGE_TIERS:
         stage.check("deploy/lab/kernels", "root")
     if tier == "full/databases":
         conda.MYSQL.install(stage)
