@@ -34,7 +34,7 @@ internal sealed class BalancerRunner(
     private Balancer? _balancer;
     private Task? _loop;
     private Installed? _installed;
-    private DroppedConnections? _dropped;
+    private ClientTraffic? _traffic;
     private long _failedAt;
     private int _failures;
     private string _error = "";
@@ -138,9 +138,11 @@ internal sealed class BalancerRunner(
         // After an error, the report shows the servers of the rules that are still in effect.
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
         var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
-        if (problem.Length == 0 && isActive && ForwardingProblem(balancer) is [_, ..] dropping)
+        if (problem.Length == 0 && isActive && _installed is not null)
         {
-            (problem, shown) = (dropping, ServerRules.ReportedWhileDropping(shown));
+            var now = time.GetElapsedTime(_origin);
+            _traffic = ClientTraffic.After(_traffic, Nftables.Counters(_installed.Table), now);
+            (problem, shown) = _traffic?.Report(balancer, shown, now) ?? ("", shown);
         }
 
         problem = problem.Length == 0 ? Strays.Problem() : problem;
@@ -155,23 +157,6 @@ internal sealed class BalancerRunner(
         LogChanges(report);
         _report = report;
         Updated();
-    }
-
-    private string ForwardingProblem(Balancer balancer)
-    {
-        if (_installed is null)
-        {
-            return "";
-        }
-
-        var (counters, now) = (Nftables.Counters(_installed.Table), time.GetElapsedTime(_origin));
-        if (counters.TryGetValue(Ruleset.AssignedCounter, out var assigned)
-            && counters.TryGetValue(Ruleset.PassedCounter, out var passed))
-        {
-            _dropped = DroppedConnections.After(_dropped, assigned, passed, now);
-        }
-
-        return _dropped?.Problem(balancer.Forward, now) ?? "";
     }
 
     private ServerRoute LastRouteOf(Server server) =>
@@ -233,7 +218,7 @@ internal sealed class BalancerRunner(
             _installed = new Installed(name, balancer, servers, ruleset.Script, Nftables.Fingerprint(name));
 
             // The missing replies may have been those of a server that is out now.
-            _dropped = null;
+            _traffic = null;
             if (before is { Fingerprint: not null } && !isIntact)
             {
                 log(true, $"Restored the nftables table {name}, which another program had changed or removed.");

@@ -1,9 +1,8 @@
 namespace Ha.Vrrp.Balancing;
 
-/// <summary>Detects that this host drops the traffic that a balancer forwards. Health checks cannot show that, because
-/// they are not forwarded.</summary>
-/// <param name="Assigned">The last value of <see cref="Ruleset.AssignedCounter"/>.</param>
-/// <param name="Passed">The last value of <see cref="Ruleset.PassedCounter"/>.</param>
+/// <summary>Detects from two packet counters that this host drops the clients' traffic on one path.</summary>
+/// <param name="Assigned">The last count of the packets that entered the path.</param>
+/// <param name="Passed">The last count of the packets that show that it works.</param>
 /// <param name="InARow">The number of packets that were assigned since one last passed.</param>
 /// <param name="At">The monotonic time of the last of them.</param>
 /// <param name="SuspectedAt">The time at which <paramref name="InARow"/> reached the threshold.</param>
@@ -31,11 +30,6 @@ internal sealed record DroppedConnections(long Assigned, long Passed, long InARo
             : new DroppedConnections(assigned, passed, inARow, now, suspectedAt);
     }
 
-    /// <summary>Returns the problem to report; empty if there is none.</summary>
-    public string Problem(Forwarding method, TimeSpan now) => !(now - SuspectedAt >= s_replyTime) ? ""
-        : method == Forwarding.Direct
-            ? "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'"
-            : "this host did not forward the last new connections to the backend servers, or their replies; accept both directions in the forward chain of its firewall, "
-                + "for example with 'ct status dnat accept', and enable IP forwarding on the interfaces involved"
-                + (method == Forwarding.Nat ? "; also check that the servers route their replies through this host" : "");
+    /// <summary>True if enough attempts have stayed without a result for long enough.</summary>
+    public bool IsConfirmed(TimeSpan now) => now - SuspectedAt >= s_replyTime;
 }

@@ -47,8 +47,15 @@ internal sealed class Ruleset
     /// count as passed.</summary>
     public const string AssignedCounter = "assigned", PassedCounter = "passed";
 
-    // After the chains of a firewall.
-    private const string Last = "priority 1000000";
+    /// <summary>The same for the servers on this host. For TCP, they count the handshake's first two packets, so that
+    /// neither a reset nor an older connection counts as passed.</summary>
+    public const string LocalAssignedCounter = "assigned_local", LocalPassedCounter = "passed_local";
+
+    /// <summary>The counter of the connection attempts that bypassed NAT because they are not tracked.</summary>
+    public const string UntrackedCounter = "untracked_requests";
+
+    // Before and after the chains of a firewall.
+    private const string First = "priority -1000000", Last = "priority 1000000";
 
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
@@ -68,7 +75,9 @@ internal sealed class Ruleset
     {
         (_table, _balancer) = (table, balancer);
         _servers = [.. servers.Where(status => status.Server.Target is not null)];
-        _declarations.AddRange([$"add counter {table} {AssignedCounter}", $"add counter {table} {PassedCounter}"]);
+        string[] counters =
+            [AssignedCounter, PassedCounter, LocalAssignedCounter, LocalPassedCounter, UntrackedCounter];
+        _declarations.AddRange(counters.Select(name => $"add counter {table} {name}"));
         if (balancer.Forward == Forwarding.Direct)
         {
             AddDirectRouting();
@@ -79,6 +88,11 @@ internal sealed class Ruleset
         }
 
         AddChoice();
+        if (_servers.Exists(status => status.IsLocal))
+        {
+            CountLocalPassed();
+        }
+
         Script = $"add table {table}\nflush table {table}\n{string.Join('\n', _declarations.Concat(_rules))}\n";
     }
 
@@ -94,6 +108,15 @@ internal sealed class Ruleset
     private string Flow => $"{Ip} saddr . {_balancer.Protocol} sport";
 
     private string ToPort => $"{_balancer.Protocol} dport {_balancer.Listen.Port}";
+
+    private string Attempt => _balancer.IsUdp ? "meta l4proto udp" : "tcp flags & (syn | ack) == syn";
+
+    private string OriginallyOurs =>
+        $"ct original {Ip} daddr {_balancer.Listen.Address} ct original proto-dst {_balancer.Listen.Port}";
+
+    /// <summary>Returns the match for the ICMP errors of path MTU discovery.</summary>
+    public static string TooBig(Balancer balancer) =>
+        balancer.IsIpv6 ? "icmpv6 type packet-too-big" : "icmp type destination-unreachable icmp code 4";
 
     /// <summary>Returns a script that deletes the given chains and sets, except those that this ruleset
     /// uses.</summary>
@@ -123,8 +146,7 @@ internal sealed class Ruleset
             Rule("established", "tcp flags & (syn | ack) == syn goto opening");
         }
 
-        var tooBig = _balancer.IsIpv6 ? "icmpv6 type packet-too-big" : "icmp type destination-unreachable icmp code 4";
-        Rule("incoming", $"{tooBig} limit rate 1000/second goto path_mtu");
+        Rule("incoming", $"{TooBig(_balancer)} limit rate 1000/second goto path_mtu");
         Chain("path_mtu");
         Chain("passed", $"type filter hook postrouting {Last}");
         Rule("passed", $"{Ip} daddr {_balancer.Listen.Address} {Ttl} 1 {ToPort} counter name {PassedCounter}");
@@ -147,6 +169,11 @@ internal sealed class Ruleset
         var keeps = ServerRules.KeepsFlows(_balancer, status.State);
         Set(flows, $"{AddressType} . inet_service", keeps);
         Rule(chain, $"update @{flows} {{ {Flow} timeout {(_balancer.IsUdp ? UdpFlowSeconds : TcpFlowSeconds)}s }}");
+        if (status.IsLocal)
+        {
+            Rule(chain, $"{Attempt} counter name {LocalAssignedCounter}");
+        }
+
         Rule(chain, status.IsLocal ? "accept" : $"counter name {AssignedCounter} {send} drop");
         if (!keeps)
         {
@@ -178,11 +205,14 @@ internal sealed class Ruleset
 
         // Without a chain on the way back, older kernels do not translate the replies.
         Chain("nat_postrouting", "type nat hook postrouting priority 90");
-        var ours = $"meta l4proto {_balancer.Protocol} ct status dnat ct original {Ip} daddr {_balancer.Listen.Address} "
-            + $"ct original proto-dst {_balancer.Listen.Port}";
+        var ours = $"meta l4proto {_balancer.Protocol} ct status dnat {OriginallyOurs}";
         Rule("nat_postrouting", $"{ours} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
         Chain("passed_nat", $"type filter hook forward {Last}");
         Rule("passed_nat", $"{(_balancer.IsUdp ? "" : "ct direction reply ")}{ours} counter name {PassedCounter}");
+
+        // The kernel skips NAT chains for untracked packets, and delivers them to this host.
+        Chain("bypassed", $"type filter hook input {First}");
+        Rule("bypassed", $"{Ip} daddr {_balancer.Listen.Address} {ToPort} {Attempt} iif != lo ct state untracked counter name {UntrackedCounter}");
         if (_balancer is { Forward: Forwarding.FullNat, IsUdp: false })
         {
             // A connection without a tracking entry cannot continue. Another server may never reset it: its firewall
@@ -192,13 +222,29 @@ internal sealed class Ruleset
 
         foreach (var status in _servers)
         {
-            if (!status.IsLocal)
-            {
-                // This host's own connections are not forwarded.
-                Rule(NameOf("to", status.Server), $"fib saddr type != local counter name {AssignedCounter}");
-            }
-
+            // This host's own connections take another path through its firewall.
+            var counter = status.IsLocal ? $"{Attempt} counter name {LocalAssignedCounter}"
+                : $"counter name {AssignedCounter}";
+            Rule(NameOf("to", status.Server), $"fib saddr type != local {counter}");
             Rule(NameOf("to", status.Server), $"meta l4proto {_balancer.Protocol} dnat to {status.Server.Target}");
+        }
+    }
+
+    // A chain cannot change its hook, so each protocol has its own.
+    private void CountLocalPassed()
+    {
+        var (isDirect, listen) = (_balancer.Forward == Forwarding.Direct, _balancer.Listen);
+        if (_balancer.IsUdp)
+        {
+            var request = isDirect ? $"{Ip} daddr {listen.Address} {ToPort}" : $"meta l4proto udp {OriginallyOurs}";
+            Chain("local_requests", $"type filter hook input {Last}");
+            Rule("local_requests", $"{request} iif != lo counter name {LocalPassedCounter}");
+        }
+        else
+        {
+            var reply = isDirect ? $"{Ip} saddr {listen.Address} tcp sport {listen.Port}" : OriginallyOurs;
+            Chain("local_replies", $"type filter hook output {Last}");
+            Rule("local_replies", $"tcp flags & (syn | ack) == syn | ack {reply} oif != lo counter name {LocalPassedCounter}");
         }
     }
 

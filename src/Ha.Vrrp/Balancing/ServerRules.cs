@@ -107,12 +107,6 @@ internal static class ServerRules
         return decided;
     }
 
-    /// <summary>Returns the states to report while this host drops forwarded traffic. The rules keep these servers, so
-    /// that the next connection can show a repair.</summary>
-    public static List<ServerStatus> ReportedWhileDropping(List<ServerStatus> servers) => servers.ConvertAll(
-        one => one is { State: ServerState.In, IsLocal: false }
-            ? one.Out(ServerState.Failing, "the load balancer's host does not forward its traffic") : one);
-
     /// <summary>True if existing connections stay with the server.</summary>
     /// <remarks>A TCP connection cannot move, so it is ended only if its host is gone and the client would otherwise
     /// wait for a timeout. A UDP flow can move, and would never end while its client keeps sending.</remarks>

@@ -20,10 +20,11 @@ internal sealed class TestLan : IDisposable
     private readonly TestHost _switch = new("switch");
     private readonly List<TestHost> _hosts = [];
     private readonly List<IDisposable> _owned = [];
-    private TestHost _client = null!;
     private int _port = 10_000;
 
     public AgentFolder Folder { get; } = new();
+
+    public TestHost Client { get; private set; } = null!;
 
     public string Logs => string.Join('\n', _hosts.Select(host => $"--- {host.Name}\n{host.Log}"));
 
@@ -35,7 +36,7 @@ internal sealed class TestLan : IDisposable
     public async Task Create()
     {
         await _switch.Run("ip link add br0 up type bridge mcast_snooping 0");
-        _client = await Add("client", 10, string.Concat(
+        Client = await Add("client", 10, string.Concat(
             from network in Enumerable.Range(67, 3)
             from host in Enumerable.Range(1, ClientAddresses)
             select $"ip addr add 10.{network}.0.{host}/32 dev e0; ip addr add fd00:{network}::{host}/128 dev e0 nodad; "));
@@ -77,7 +78,7 @@ internal sealed class TestLan : IDisposable
     public async Task<TestFlow> Open(IPEndPoint service, string forward, bool isUdp = false, int client = 1)
     {
         var address = AddressOf(client, service.AddressFamily == AddressFamily.InterNetworkV6, NetworkOf(forward));
-        var flow = new TestFlow(_client.Bind(new IPEndPoint(address, Interlocked.Increment(ref _port)), isUdp));
+        var flow = new TestFlow(Client.Bind(new IPEndPoint(address, Interlocked.Increment(ref _port)), isUdp));
         await flow.Connect(service);
         return flow;
     }

@@ -1,0 +1,62 @@
+namespace Ha.Vrrp.Balancing;
+
+/// <summary>Detects that the clients' traffic does not get from this host to the servers. Health checks cannot show
+/// that, because they use neither the virtual IP nor the clients' path through the firewall.</summary>
+/// <param name="Forwarded">The traffic for servers on other hosts.</param>
+/// <param name="Local">The traffic for servers on this host.</param>
+/// <param name="Untracked">The traffic that NAT cannot assign to any server.</param>
+internal sealed record ClientTraffic(
+    DroppedConnections Forwarded, DroppedConnections Local, DroppedConnections Untracked)
+{
+    private const string UntrackedProblem =
+        "this host's firewall exempts the clients' packets from connection tracking, but NAT works only on tracked packets; "
+        + "exclude the balancer's address and port from the notrack rule";
+
+    /// <summary>Returns the state after a reading of the table's counters. An incomplete reading changes
+    /// nothing.</summary>
+    public static ClientTraffic? After(ClientTraffic? before, Dictionary<string, long> counters, TimeSpan now) =>
+        counters.TryGetValue(Ruleset.AssignedCounter, out var assigned)
+        && counters.TryGetValue(Ruleset.PassedCounter, out var passed)
+        && counters.TryGetValue(Ruleset.LocalAssignedCounter, out var localAssigned)
+        && counters.TryGetValue(Ruleset.LocalPassedCounter, out var localPassed)
+        && counters.TryGetValue(Ruleset.UntrackedCounter, out var untracked)
+            ? new ClientTraffic(
+                DroppedConnections.After(before?.Forwarded, assigned, passed, now),
+                DroppedConnections.After(before?.Local, localAssigned, localPassed, now),
+                DroppedConnections.After(before?.Untracked, untracked, assigned + localAssigned, now))
+            : before;
+
+    /// <summary>Returns the problem, which is empty if there is none, and the servers' states to report. The rules keep
+    /// the affected servers, so that the next connection can show a repair.</summary>
+    public (string Problem, List<ServerStatus> Servers) Report(
+        Balancer balancer, List<ServerStatus> servers, TimeSpan now)
+    {
+        var problems = new List<string>();
+        void Add(DroppedConnections path, Func<ServerStatus, bool> uses, string reason, string problem)
+        {
+            if (path.IsConfirmed(now))
+            {
+                problems.Add(problem);
+                servers = servers.ConvertAll(
+                    one => one.State == ServerState.In && uses(one) ? one.Out(ServerState.Failing, reason) : one);
+            }
+        }
+
+        Add(Untracked, _ => true, "the clients' traffic bypasses the load balancer", UntrackedProblem);
+        Add(Forwarded, one => !one.IsLocal, "the load balancer's host does not forward its traffic", ForwardedProblem(balancer));
+        Add(Local, one => one.IsLocal, "it does not accept the clients' traffic on the load balancer's host", LocalProblem(balancer));
+        return (string.Join(". In addition, ", problems), servers);
+    }
+
+    private static string ForwardedProblem(Balancer balancer) => balancer.Forward == Forwarding.Direct
+        ? "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'"
+        : "this host did not forward the last new connections to the backend servers, or their replies; accept both directions in the forward chain of its firewall, "
+            + "for example with 'ct status dnat accept', and enable IP forwarding on the interfaces involved"
+            + (balancer.Forward == Forwarding.Nat ? "; also check that the servers route their replies through this host" : "");
+
+    private static string LocalProblem(Balancer balancer) =>
+        "the backend server on this host did not accept the last new connections from clients; "
+        + (balancer.Forward == Forwarding.Direct
+            ? $"check that it listens on {balancer.Listen}, and that this host's firewall accepts that address and port in its input chain"
+            : "check that it is running, and that this host's firewall accepts the server's own address and port in its input chain, for example with 'ct status dnat accept'");
+}

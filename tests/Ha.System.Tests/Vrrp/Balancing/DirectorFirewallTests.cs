@@ -1,0 +1,126 @@
+using System.Net;
+using static Ha.Tests.Vrrp.Balancing.TestLan;
+
+namespace Ha.Tests.Vrrp.Balancing;
+
+/// <summary>Faults on a director that affect its clients, but not its health checks.</summary>
+public sealed class DirectorFirewallTests : IDisposable
+{
+    private const string LocalProblem = "on this host did not accept", UntrackedProblem = "notrack rule";
+
+    private readonly Lazy<TestLan> _lan = new();
+
+    private TestLan Lan => _lan.Value;
+
+    public void Dispose()
+    {
+        if (_lan.IsValueCreated)
+        {
+            Lan.Dispose();
+        }
+    }
+
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData("full-nat", "tcp", false, "input", "tcp dport 8080 drop", "d=failing a=in", LocalProblem)]
+    [InlineData("full-nat", "tcp", true, "input", "tcp dport 8080 reject with tcp reset", "d=failing a=in", LocalProblem)]
+    [InlineData("full-nat", "udp", false, "input", "udp dport 8080 drop", "d=failing a=in", LocalProblem)]
+    [InlineData("direct", "tcp", false, "output", "tcp sport 80 drop", "d=failing a=in", LocalProblem)]
+    [InlineData("direct", "udp", true, "input", "udp dport 80 drop", "d=failing a=in", LocalProblem)]
+    [InlineData("full-nat", "tcp", false, "prerouting", "tcp dport 80 notrack", "d=failing a=failing", UntrackedProblem)]
+    [InlineData("full-nat", "udp", true, "prerouting", "udp dport 80 notrack", "d=failing a=failing", UntrackedProblem)]
+    public async Task A_rule_that_keeps_clients_from_a_server_is_reported_until_it_is_removed(
+        string forward, string protocol, bool isIpv6, string hook, string rule, string states, string problem)
+    {
+        await Lan.Create();
+        var (director, server) = (await Lan.Director("d", 2, hasStaticAddress: true), await Lan.Server("a", 21));
+        var (listen, port) = (new IPEndPoint(AddressOf(Vip, isIpv6), 80), forward == "direct" ? 80 : 8080);
+        var isUdp = protocol == "udp";
+        foreach (var (host, number) in ((TestHost, int)[])[(director, 2), (server, 21)])
+        {
+            Lan.Serve(host, forward == "direct" ? listen : new IPEndPoint(AddressOf(number, isIpv6), port), isUdp);
+        }
+
+        Lan.StartService(director, $$"""
+            balancers.web {
+              listen = "{{listen}}/{{protocol}}", forward = {{forward}}, port = {{port}}, check.enabled = false
+              servers { d.address = "{{AddressOf(2, isIpv6)}}", a.address = "{{AddressOf(21, isIpv6)}}" }
+            }
+            """);
+        await Lan.Shows(director, "web", "d=in a=in");
+        async Task AssertBothServe() =>
+            Assert.Equal(["a", "d"], (await Lan.Sample(30, listen, forward, isUdp)).Distinct().Order());
+        await AssertBothServe();
+
+        await director.Run($"nft 'add table inet f; add chain inet f c {{ type filter hook {hook} priority -300; }}; add rule inet f c {rule}'");
+        await AttemptUntilReported(director, listen, protocol, problem);
+        await Lan.Shows(director, "web", states);
+        await director.Run("nft delete table inet f");
+        await AssertBothServe();
+        await Lan.Shows(director, "web", "d=in a=in");
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_local_server_that_passes_its_check_but_does_not_listen_on_the_virtual_IP_is_reported()
+    {
+        await Lan.Create();
+        var (director, listen) = (await Lan.Director("d", 2, hasStaticAddress: true), new IPEndPoint(AddressOf(Vip), 80));
+        Lan.Serve(director, new IPEndPoint(AddressOf(2), 80));
+        Lan.StartService(director, """
+            balancers.web { listen = "10.66.0.100:80", forward = direct, check.timeout = 1m, servers.d.address = 10.66.0.2 }
+            """);
+        await Lan.Shows(director, "web", "d=in");
+        await AttemptUntilReported(director, listen, "tcp", "check that it listens on 10.66.0.100:80");
+        Lan.Serve(director, listen);
+        Assert.Equal(["d"], await Lan.Sample(1, listen, "direct"));
+        await Lan.Shows(director, "web", "d=in");
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task Routers_that_accept_no_packets_still_accept_those_of_a_balancer_with_direct_routing()
+    {
+        await Lan.Create();
+        TestHost[] hosts = [await Lan.Server("a", 21), await Lan.Server("b", 22)];
+        const string Router = """
+            vrrp.routers.front {
+              vrid = 7, interface = e0, addresses = ["10.66.0.100/24"], accept = false
+              advertise-interval = 500ms, members { a.priority = 200, b.priority = 100 }
+            }
+
+            """;
+        const string Balancer = """
+            balancers.web {
+              listen = "10.66.0.100:80", forward = direct, check.timeout = 1m
+              servers { a.address = 10.66.0.21, b.address = 10.66.0.22 }
+            }
+            """;
+        Task HasRules(TestHost host, bool hasException) => Eventually.TrueAsync(
+            async () => await host.Run("nft list ruleset") is var rules
+                && rules.Contains("ip daddr 10.66.0.100 drop", StringComparison.Ordinal)
+                && rules.Contains("tcp dport 80 accept", StringComparison.Ordinal) == hasException,
+            details: () => Lan.Logs);
+        Array.ForEach(hosts, host => Lan.Serve(host, new IPEndPoint(IPAddress.Any, 80)));
+        var services = Array.ConvertAll(hosts, host => Lan.StartService(host, Router + Balancer));
+        foreach (var host in hosts)
+        {
+            await Lan.Shows(host, "web", "a=in b=in");
+            await HasRules(host, hasException: true);
+        }
+
+        await Eventually.TrueAsync(
+            async () => (await hosts[0].Run("ip addr")).Contains("10.66.0.100/24", StringComparison.Ordinal));
+        Assert.Equal(["a", "b"], (await Lan.Sample(30, new IPEndPoint(AddressOf(Vip), 80), "direct")).Distinct().Order());
+
+        Lan.Write(hosts[0], Router);
+        await hosts[0].Run($"kill -HUP {services[0].Id}");
+        await HasRules(hosts[0], hasException: false);
+    }
+
+    private Task AttemptUntilReported(TestHost director, IPEndPoint listen, string protocol, string problem) =>
+        Eventually.TrueAsync(
+            async () =>
+            {
+                await Lan.Client.Run($"timeout 0.2 bash -c 'echo > /dev/{protocol}/{listen.Address}/{listen.Port}' || true");
+                return (await Lan.Vrrp(director, "balancers")).Out.Contains(problem, StringComparison.Ordinal);
+            },
+            problem, () => Lan.Logs);
+}
