@@ -32,6 +32,7 @@ internal sealed class BalancerRunner(
     private readonly Dictionary<IPEndPoint, ServerWatch> _watches = [];
     private readonly long _origin = time.GetTimestamp();
     private Balancer? _balancer;
+    private HashSet<string> _inheritedChains = [];
     private Task? _loop;
     private Installed? _installed;
     private ClientTraffic? _traffic;
@@ -67,6 +68,11 @@ internal sealed class BalancerRunner(
         await _gate.WaitAsync();
         try
         {
+            if (_balancer is null)
+            {
+                _inheritedChains = [.. Nftables.Chains(new TableName(balancer.IsIpv6, table))];
+            }
+
             (_balancer, _failures) = (balancer, 0);
             await UpdateWatches(balancer, [.. serversOf(balancer)]);
             await Task.WhenAll(_watches.Values.Select(watch => watch.Known)).WaitAsync(s_firstChecks, time)
@@ -176,16 +182,20 @@ internal sealed class BalancerRunner(
                 await watch.DisposeAsync();
                 if (server is not null)
                 {
-                    _watches[target] = new ServerWatch(balancer!.Id, server, watch.Health, time, Wake);
+                    _watches[target] = Watch(balancer!, server, watch.Health);
                 }
             }
         }
 
         foreach (var (target, server) in wanted.Where(pair => !_watches.ContainsKey(pair.Key)))
         {
-            _watches[target] = new ServerWatch(balancer!.Id, server, null, time, Wake);
+            _watches[target] = Watch(balancer!, server, null);
         }
     }
+
+    private ServerWatch Watch(Balancer balancer, Server server, ServerHealth? health) => new(
+        balancer.Id, server, health, _installed is null && _inheritedChains.Contains(Ruleset.MarkerOf(server)), time,
+        Wake);
 
     private async Task<string> Install(Balancer balancer, List<ServerStatus> servers)
     {

@@ -43,7 +43,7 @@ internal static class Nftables
         // Older kernels cannot delete a chain in the transaction that removes the last jump to it. If this fails, the
         // leftovers have no effect.
         if (error.Length == 0 && ruleset.Cleanup(
-            NamesIn(table, GetChain, ChainNameAttribute), NamesIn(table, GetSet, SetNameAttribute)) is [_, ..] cleanup)
+            Chains(table), NamesIn(table, GetSet, SetNameAttribute)) is [_, ..] cleanup)
         {
             _ = await Run(cleanup);
         }
@@ -79,6 +79,9 @@ internal static class Nftables
             static rule => Convert.ToBase64String(SHA256.HashData(rule)), out var error);
         return error is 0 or NetlinkMessage.Absent ? string.Concat(rules) : null;
     }
+
+    /// <summary>Returns the names of a table's chains; none if they cannot be read now.</summary>
+    public static List<string> Chains(TableName table) => NamesIn(table, GetChain, ChainNameAttribute);
 
     /// <summary>Returns the packets of each named counter in a table; none if they cannot be read now.</summary>
     public static Dictionary<string, long> Counters(TableName table)

@@ -114,6 +114,10 @@ internal sealed class Ruleset
     private string OriginallyOurs =>
         $"ct original {Ip} daddr {_balancer.Listen.Address} ct original proto-dst {_balancer.Listen.Port}";
 
+    /// <summary>Returns the name of the empty chain that exists while a server is in. The next process reads the
+    /// servers' health from these names.</summary>
+    public static string MarkerOf(Server server) => NameOf("in", server);
+
     /// <summary>Returns the match for the ICMP errors of path MTU discovery.</summary>
     public static string TooBig(Balancer balancer) =>
         balancer.IsIpv6 ? "icmpv6 type packet-too-big" : "icmp type destination-unreachable icmp code 4";
@@ -266,6 +270,7 @@ internal sealed class Ruleset
 
         string Goto(Server server) => $"goto {NameOf(isPersistent ? "keep" : "to", server)}";
         var servers = _servers.Where(status => status.State == ServerState.In).Select(status => status.Server).ToList();
+        servers.ForEach(server => Chain(MarkerOf(server)));
         if (servers.Count < 2)
         {
             Rule("choose", servers is [var only] ? Goto(only) : _balancer.IsUdp ? "reject" : "reject with tcp reset");

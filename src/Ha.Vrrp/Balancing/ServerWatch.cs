@@ -10,17 +10,21 @@ internal sealed class ServerWatch : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _loop;
+    private readonly ServerHealth? _inherited;
     private volatile ServerHealth? _health;
 
     /// <summary>Starts checking.</summary>
     /// <param name="balancer">The balancer's name.</param>
     /// <param name="server">A server with an address and a check.</param>
     /// <param name="health">The outcome of the server's previous check, if that was replaced; otherwise null.</param>
+    /// <param name="wasIn">True if a previous process had the server in. One failure then counts only toward
+    /// <see cref="ServerCheck.Fall"/>.</param>
     /// <param name="time">The clock.</param>
     /// <param name="changed">Called when <see cref="Health"/> has changed.</param>
-    public ServerWatch(string balancer, Server server, ServerHealth? health, TimeProvider time, Action changed)
+    public ServerWatch(
+        string balancer, Server server, ServerHealth? health, bool wasIn, TimeProvider time, Action changed)
     {
-        (Server, _health) = (server, health);
+        (Server, _health, _inherited) = (server, health, wasIn ? new ServerHealth(true, 0, 0, "") : null);
         _loop = Task.Run(() => Repeat(balancer, server.Check!, time, changed));
     }
 
@@ -58,7 +62,7 @@ internal sealed class ServerWatch : IAsyncDisposable
                     : await ScriptProbe.Run(check.Command, check.User, environment, check.Timeout, _end.Token);
                 _end.Token.ThrowIfCancellationRequested();
                 var before = _health;
-                _health = ServerRules.Update(check, before, result);
+                _health = ServerRules.Update(check, before ?? _inherited, result);
                 _checked.TrySetResult();
                 if (_health != before)
                 {

@@ -234,6 +234,29 @@ public sealed class BalancerTrafficTests : IDisposable
     }
 
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task After_a_restart_one_failed_check_takes_out_only_the_servers_that_were_not_in()
+    {
+        var (director, servers) = await CreateHosts();
+        var services = servers.ConvertAll(host => Lan.Serve(host, new IPEndPoint(IPAddress.Any, 80)));
+        const string Config = """
+            balancers.web {
+              listen = "10.66.0.100:80", check { http = "/", interval = 1h, timeout = 1m, fall = 2 }
+              servers { a.address = 10.66.0.21, b.address = 10.66.0.22, c.address = 10.66.0.23 }
+            }
+            """;
+        services[1].Status = services[2].Status = 503;
+        var first = Lan.StartService(director, Config);
+        await Lan.Shows(director, "web", "a=in b=failing c=failing");
+        first.Kill(entireProcessTree: true);
+        await first.WaitForExitAsync();
+
+        (services[0].Status, services[2].Status) = (503, 200);
+        Lan.StartService(director, Config);
+        await Lan.Shows(director, "web", "a=in b=failing c=in");
+        Assert.Equal(["a", "c"], (await Lan.Sample(2, s_web, "full-nat")).Order());
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
     public async Task A_start_with_an_invalid_file_removes_the_rules_that_no_process_maintains()
     {
         var (director, servers) = await CreateHosts();
