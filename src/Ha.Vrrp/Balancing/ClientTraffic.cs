@@ -50,8 +50,8 @@ internal sealed record ClientTraffic(
 
     private static string ForwardedProblem(Balancer balancer) => balancer.Forward == Forwarding.Direct
         ? "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'"
-        : "this host did not forward the last new connections to the backend servers, or their replies; accept both directions in the forward chain of its firewall, "
-            + "for example with 'ct status dnat accept', and enable IP forwarding on the interfaces involved"
+        : "this host did not forward the last new connections to the backend servers, or the servers' replies; accept both directions in the forward chain of its firewall, "
+            + "for example with 'ct status dnat accept', enable IP forwarding on the interfaces involved, and check that the servers accept the connections"
             + (balancer.Forward == Forwarding.Nat ? "; also check that the servers route their replies through this host" : "");
 
     private static string LocalProblem(Balancer balancer) =>

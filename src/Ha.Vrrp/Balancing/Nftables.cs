@@ -70,14 +70,14 @@ internal static class Nftables
         return tables;
     }
 
-    /// <summary>Returns a text that changes whenever the table's rules do. It is empty if there are no rules, and null
-    /// if they cannot be read now.</summary>
+    /// <summary>Returns a text that changes whenever the table's rules do. It is empty if there are no rules or the
+    /// table is dormant, and null if the rules cannot be read now.</summary>
     public static string? Fingerprint(TableName table)
     {
         var rules = NetlinkMessage.List(
             GetRule, table.IsIpv6, NetlinkMessage.Attribute(TableAttribute, table.Name),
             static rule => Convert.ToBase64String(SHA256.HashData(rule)), out var error);
-        return error is 0 or NetlinkMessage.Absent ? string.Concat(rules) : null;
+        return error is not (0 or NetlinkMessage.Absent) ? null : IsDormant(table) ? "" : string.Concat(rules);
     }
 
     /// <summary>Returns the names of a table's chains; none if they cannot be read now.</summary>
@@ -123,6 +123,16 @@ internal static class Nftables
         }
 
         return error;
+    }
+
+    private static bool IsDormant(TableName table)
+    {
+        const int FlagsAttribute = 2, Dormant = 1;
+        return NetlinkMessage.List(
+            GetTable, table.IsIpv6, [],
+            static item => NetlinkMessage.Find(item, FlagsAttribute) is [_, _, _, var flags] && (flags & Dormant) != 0
+                ? NetlinkMessage.Text(item, TableAttribute) : null,
+            out _).Contains(table.Name);
     }
 
     private static List<string> NamesIn(TableName table, int type, int attribute) => NetlinkMessage.List(

@@ -43,12 +43,11 @@ internal sealed class Ruleset
     public const int SetSize = 131_072;
 
     /// <summary>The counters of the packets that were assigned to a server on another host, and of those that then
-    /// passed this host's firewall. With NAT, only a connection's first packet is assigned, and for TCP only replies
-    /// count as passed.</summary>
+    /// passed this host's firewall. With NAT, only the start of a connection counts, so that open connections
+    /// cannot hide that new ones fail. For TCP, that is the SYN and the server's SYN-ACK.</summary>
     public const string AssignedCounter = "assigned", PassedCounter = "passed";
 
-    /// <summary>The same for the servers on this host. For TCP, they count the handshake's first two packets, so that
-    /// neither a reset nor an older connection counts as passed.</summary>
+    /// <summary>The same for the servers on this host. They always count only the start of a connection.</summary>
     public const string LocalAssignedCounter = "assigned_local", LocalPassedCounter = "passed_local";
 
     /// <summary>The counter of the connection attempts that bypassed NAT because they are not tracked.</summary>
@@ -56,6 +55,8 @@ internal sealed class Ruleset
 
     // Before and after the chains of a firewall.
     private const string First = "priority -1000000", Last = "priority 1000000";
+
+    private const string SynAck = "tcp flags & (syn | ack) == syn | ack";
 
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
@@ -90,7 +91,7 @@ internal sealed class Ruleset
         AddChoice();
         if (_servers.Exists(status => status.IsLocal))
         {
-            CountLocalPassed();
+            CountLocalTraffic();
         }
 
         Script = $"add table {table}\nflush table {table}\n{string.Join('\n', _declarations.Concat(_rules))}\n";
@@ -173,7 +174,7 @@ internal sealed class Ruleset
         var keeps = ServerRules.KeepsFlows(_balancer, status.State);
         Set(flows, $"{AddressType} . inet_service", keeps);
         Rule(chain, $"update @{flows} {{ {Flow} timeout {(_balancer.IsUdp ? UdpFlowSeconds : TcpFlowSeconds)}s }}");
-        if (status.IsLocal)
+        if (status.IsLocal && !_balancer.IsUdp)
         {
             Rule(chain, $"{Attempt} counter name {LocalAssignedCounter}");
         }
@@ -212,7 +213,7 @@ internal sealed class Ruleset
         var ours = $"meta l4proto {_balancer.Protocol} ct status dnat {OriginallyOurs}";
         Rule("nat_postrouting", $"{ours} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
         Chain("passed_nat", $"type filter hook forward {Last}");
-        Rule("passed_nat", $"{(_balancer.IsUdp ? "" : "ct direction reply ")}{ours} counter name {PassedCounter}");
+        Rule("passed_nat", $"{(_balancer.IsUdp ? "ct state new" : SynAck)} {ours} counter name {PassedCounter}");
 
         // The kernel skips NAT chains for untracked packets, and delivers them to this host.
         Chain("bypassed", $"type filter hook input {First}");
@@ -227,28 +228,34 @@ internal sealed class Ruleset
         foreach (var status in _servers)
         {
             // This host's own connections take another path through its firewall.
-            var counter = status.IsLocal ? $"{Attempt} counter name {LocalAssignedCounter}"
-                : $"counter name {AssignedCounter}";
-            Rule(NameOf("to", status.Server), $"fib saddr type != local {counter}");
+            var counter = status.IsLocal ? LocalAssignedCounter : AssignedCounter;
+            Rule(NameOf("to", status.Server), $"fib saddr type != local {Attempt} counter name {counter}");
             Rule(NameOf("to", status.Server), $"meta l4proto {_balancer.Protocol} dnat to {status.Server.Target}");
         }
     }
 
     // A chain cannot change its hook, so each protocol has its own.
-    private void CountLocalPassed()
+    private void CountLocalTraffic()
     {
         var (isDirect, listen) = (_balancer.Forward == Forwarding.Direct, _balancer.Listen);
         if (_balancer.IsUdp)
         {
             var request = isDirect ? $"{Ip} daddr {listen.Address} {ToPort}" : $"meta l4proto udp {OriginallyOurs}";
+            var first = $"{request} iif != lo ct state new,untracked";
             Chain("local_requests", $"type filter hook input {Last}");
-            Rule("local_requests", $"{request} iif != lo counter name {LocalPassedCounter}");
+            Rule("local_requests", $"{first} counter name {LocalPassedCounter}");
+            if (isDirect)
+            {
+                // Direct routing assigns a packet before connection tracking has determined its state.
+                Chain("local_arrivals", $"type filter hook input {First}");
+                Rule("local_arrivals", $"{first} counter name {LocalAssignedCounter}");
+            }
         }
         else
         {
             var reply = isDirect ? $"{Ip} saddr {listen.Address} tcp sport {listen.Port}" : OriginallyOurs;
             Chain("local_replies", $"type filter hook output {Last}");
-            Rule("local_replies", $"tcp flags & (syn | ack) == syn | ack {reply} oif != lo counter name {LocalPassedCounter}");
+            Rule("local_replies", $"{SynAck} {reply} oif != lo counter name {LocalPassedCounter}");
         }
     }
 

@@ -62,7 +62,12 @@ internal sealed class ServerWatch : IAsyncDisposable
                     : await ScriptProbe.Run(check.Command, check.User, environment, check.Timeout, _end.Token);
                 _end.Token.ThrowIfCancellationRequested();
                 var before = _health;
-                _health = ServerRules.Update(check, before ?? _inherited, result);
+                var health = ServerRules.Update(check, before ?? _inherited, result);
+
+                // A server whose accept queue is full ignores checks, but its open connections must not be reset.
+                var isLost = health.Silent >= ServerRules.SilentRuns(check) && health.Silent != before?.Silent;
+                _health = isLost && await NetworkProbe.AnswersPing(target.Address, _end.Token)
+                    ? health with { Silent = 0 } : health;
                 _checked.TrySetResult();
                 if (_health != before)
                 {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -47,6 +48,8 @@ internal static class NetworkProbe
     // The length of "HTTP/1.1 200".
     private const int StatusBytes = 12;
 
+    private static readonly TimeSpan s_pingTimeout = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Connects to the target and, if <paramref name="http"/> is set, sends a GET request.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
     public static async Task<ProbeResult> Run(
@@ -85,6 +88,23 @@ internal static class NetworkProbe
         }
     }
 
+    /// <summary>Returns whether a host answers one of two ICMP echo requests.</summary>
+    /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
+    public static async Task<bool> AnswersPing(IPAddress address, CancellationToken cancel)
+    {
+        using var ping = new Ping();
+        async Task<bool> Answers() => (await ping.SendPingAsync(address, s_pingTimeout, cancellationToken: cancel))
+            .Status == IPStatus.Success;
+        try
+        {
+            return await Answers() || await Answers();
+        }
+        catch (Exception e) when (e is PingException or PlatformNotSupportedException)
+        {
+            return false;
+        }
+    }
+
     private static async Task<ProbeResult> Get(
         Socket socket, IPEndPoint target, HttpProbe http, CancellationToken cancel)
     {
@@ -94,17 +114,39 @@ internal static class NetworkProbe
         await stream.WriteAsync(
             Encoding.ASCII.GetBytes($"GET {http.Path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: ha-check\r\nConnection: close\r\n\r\n"),
             cancel);
-        var buffer = new byte[2048];
-        var length = await stream.ReadAtLeastAsync(buffer, StatusBytes, throwOnEndOfStream: true, cancel);
-        if (!buffer.AsSpan().StartsWith("HTTP/1."u8) || buffer[8] != ' '
-            || !int.TryParse(buffer.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status))
-        {
-            return new($"the response from {target} is not HTTP");
-        }
+        await using var response = new BufferedStream(stream);
+        var (buffer, left, status) = (new byte[2048], MaxResponseBytes, 0);
 
-        await Discard(stream, buffer, MaxResponseBytes - length, cancel);
+        // Interim responses, such as 103 Early Hints, precede the final one (RFC 9110, section 15.2).
+        do
+        {
+            await response.ReadExactlyAsync(buffer.AsMemory(0, StatusBytes), cancel);
+            if (!buffer.AsSpan().StartsWith("HTTP/1."u8) || buffer[8] != ' '
+                || !int.TryParse(buffer.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out status))
+            {
+                return new($"the response from {target} is not HTTP");
+            }
+
+            left -= StatusBytes;
+        }
+        while (status is 100 or (> 101 and < 200) && (left = await SkipHeaders(response, left, cancel)) > 0);
+
+        await Discard(response, buffer, left, cancel);
         return http.Statuses.Any(range => status >= range.First && status <= range.Last)
             ? ProbeResult.Passed : new($"GET {http.Path} returned status {status}");
+    }
+
+    // Reads up to the end of the first empty line, and returns how many more bytes may be read.
+    private static async Task<int> SkipHeaders(Stream stream, int left, CancellationToken cancel)
+    {
+        var next = new byte[1];
+        for (var lineEnds = 0; lineEnds < 2 && left > 0; left--)
+        {
+            await stream.ReadExactlyAsync(next, cancel);
+            lineEnds = next[0] switch { (byte)'\n' => lineEnds + 1, (byte)'\r' => lineEnds, _ => 0 };
+        }
+
+        return left;
     }
 
     private static async Task<Stream> StartTls(Stream plain, string host, CancellationToken cancel)

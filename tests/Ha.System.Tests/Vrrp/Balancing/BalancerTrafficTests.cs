@@ -234,6 +234,25 @@ public sealed class BalancerTrafficTests : IDisposable
     }
 
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_server_that_ignores_new_connections_keeps_its_open_ones_while_its_host_answers_pings()
+    {
+        var (director, servers) = await CreateHosts();
+        servers.ForEach(host => Lan.Serve(host, new IPEndPoint(IPAddress.Any, 80)));
+        Lan.StartService(director, """
+            balancers.web { listen = "10.66.0.100:80", servers { a.address = 10.66.0.21, b.address = 10.66.0.22 } }
+            """);
+        await Lan.Shows(director, "web", "a=in b=in");
+        var flows = await OpenFlows(4, "full-nat");
+
+        // A goes silent first, so its host has been tested by the time that b is unreachable.
+        await servers[0].Run("nft 'add table ip f; add chain ip f i { type filter hook input priority 0; }; add rule ip f i tcp flags == syn drop'");
+        await Lan.Shows(director, "web", "a=failing b=in");
+        await Lan.Unplug(servers[1]);
+        await Lan.Shows(director, "web", "a=failing b=unreachable");
+        await AssertContinue(flows.FindAll(one => one.Server == "a"));
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
     public async Task After_a_restart_one_failed_check_takes_out_only_the_servers_that_were_not_in()
     {
         var (director, servers) = await CreateHosts();

@@ -59,6 +59,51 @@ public sealed class DirectorFirewallTests : IDisposable
         await Lan.Shows(director, "web", "d=in a=in");
     }
 
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData("full-nat", "tcp", "forward")]
+    [InlineData("full-nat", "udp", "forward")]
+    [InlineData("full-nat", "udp", "input")]
+    [InlineData("direct", "tcp", "input")]
+    [InlineData("direct", "udp", "input")]
+    public async Task An_open_connection_does_not_hide_that_new_ones_are_dropped(
+        string forward, string protocol, string hook)
+    {
+        await Lan.Create();
+        var director = await Lan.Director("d", 2, hasStaticAddress: true);
+        var (server, number) = hook == "input" ? (director, 2) : (await Lan.Server("a", 21), 21);
+        var listen = new IPEndPoint(AddressOf(Vip), 80);
+        Lan.Serve(server, forward == "direct" ? listen : new IPEndPoint(AddressOf(number), 80), protocol == "udp");
+        await director.Run($"nft 'add table inet f; add chain inet f c {{ type filter hook {hook} priority 0; }}; add rule inet f c ct state established accept'");
+        Lan.StartService(director, $$"""
+            balancers.web {
+              listen = "{{listen}}/{{protocol}}", forward = {{forward}}, check.enabled = false
+              servers.s.address = {{AddressOf(number)}}
+            }
+            """);
+        await Lan.Shows(director, "web", "s=in");
+        using var flow = await Lan.Open(listen, forward, protocol == "udp");
+        Assert.Equal(server.Name, await flow.Server());
+
+        await director.Run("nft add rule inet f c th dport 80 drop");
+        await AttemptUntilReported(
+            director, listen, protocol, "the last new connections", async () => Assert.Equal(server.Name, await flow.Server()));
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_dormant_table_is_restored()
+    {
+        await Lan.Create();
+        var (director, server) = (await Lan.Director("d", 2, hasStaticAddress: true), await Lan.Server("a", 21));
+        Lan.Serve(server, new IPEndPoint(IPAddress.Any, 80));
+        Lan.StartService(director, """
+            balancers.web { listen = "10.66.0.100:80", check.enabled = false, servers.a.address = 10.66.0.21 }
+            """);
+        await Lan.Shows(director, "web", "a=in");
+        await director.Run("nft \"add $(nft list tables) { flags dormant; }\"");
+        await Eventually.TrueAsync(
+            async () => await Lan.Sample(1, new IPEndPoint(AddressOf(Vip), 80), "full-nat") is ["a"], details: () => Lan.Logs);
+    }
+
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
     public async Task A_local_server_that_passes_its_check_but_does_not_listen_on_the_virtual_IP_is_reported()
     {
@@ -115,10 +160,12 @@ public sealed class DirectorFirewallTests : IDisposable
         await HasRules(hosts[0], hasException: false);
     }
 
-    private Task AttemptUntilReported(TestHost director, IPEndPoint listen, string protocol, string problem) =>
+    private Task AttemptUntilReported(
+        TestHost director, IPEndPoint listen, string protocol, string problem, Func<Task>? beforeEach = null) =>
         Eventually.TrueAsync(
             async () =>
             {
+                await (beforeEach?.Invoke() ?? Task.CompletedTask);
                 await Lan.Client.Run($"timeout 0.2 bash -c 'echo > /dev/{protocol}/{listen.Address}/{listen.Port}' || true");
                 return (await Lan.Vrrp(director, "balancers")).Out.Contains(problem, StringComparison.Ordinal);
             },

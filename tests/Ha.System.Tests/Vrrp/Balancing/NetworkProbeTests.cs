@@ -15,6 +15,8 @@ public sealed class NetworkProbeTests
     [InlineData("HTTP/1.1 204 No Content\r\n\r\n", false, "")]
     [InlineData("HTTP/1.0 200 OK\r\n\r\n", true, "")]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: /b\r\n\r\n", false, "GET /a?b=%20 returned status 302")]
+    [InlineData("HTTP/1.1 100\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\nHTTP/1.1 200 OK\r\n\r\n", false, "")]
+    [InlineData("HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 503 X\r\n\r\n", true, "GET /a?b=%20 returned status 503")]
     [InlineData("SSH-2.0-OpenSSH_9.2\r\n", false, "the response from SERVER is not HTTP")]
     [InlineData("HTTP/1.1 2", false, "SERVER closed the connection without an HTTP response")]
     public async Task The_status_line_decides(string response, bool isTls, string expected)
