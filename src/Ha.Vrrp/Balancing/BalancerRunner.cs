@@ -147,7 +147,7 @@ internal sealed class BalancerRunner(
         if (problem.Length == 0 && isActive && _installed is not null)
         {
             var now = time.GetElapsedTime(_origin);
-            _traffic = ClientTraffic.After(_traffic, Nftables.Counters(_installed.Table), now);
+            _traffic = ClientTraffic.After(_traffic, shown, Nftables.Counters(_installed.Table), now);
             (problem, shown) = _traffic?.Report(balancer, shown, now) ?? ("", shown);
         }
 

@@ -43,7 +43,7 @@ internal static class Nftables
         // Older kernels cannot delete a chain in the transaction that removes the last jump to it. If this fails, the
         // leftovers have no effect.
         if (error.Length == 0 && ruleset.Cleanup(
-            Chains(table), NamesIn(table, GetSet, SetNameAttribute)) is [_, ..] cleanup)
+            Chains(table), NamesIn(table, GetSet, SetNameAttribute), Counters(table).Keys) is [_, ..] cleanup)
         {
             _ = await Run(cleanup);
         }

@@ -58,6 +58,10 @@ internal sealed class Ruleset
 
     private const string SynAck = "tcp flags & (syn | ack) == syn | ack";
 
+    // The connections whose handshake has begun. Linux retransmits a SYN for about two minutes.
+    private const string Handshakes = "handshakes";
+    private const int HandshakeSeconds = 150;
+
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
 
@@ -71,14 +75,13 @@ internal sealed class Ruleset
     private readonly List<string> _rules = [];
     private readonly HashSet<string> _chains = new(StringComparer.Ordinal);
     private readonly HashSet<string> _sets = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _counters = new(StringComparer.Ordinal);
 
     public Ruleset(TableName table, Balancer balancer, IEnumerable<ServerStatus> servers)
     {
         (_table, _balancer) = (table, balancer);
         _servers = [.. servers.Where(status => status.Server.Target is not null)];
-        string[] counters =
-            [AssignedCounter, PassedCounter, LocalAssignedCounter, LocalPassedCounter, UntrackedCounter];
-        _declarations.AddRange(counters.Select(name => $"add counter {table} {name}"));
+        Counters(AssignedCounter, PassedCounter, LocalAssignedCounter, LocalPassedCounter, UntrackedCounter);
         if (balancer.Forward == Forwarding.Direct)
         {
             AddDirectRouting();
@@ -119,17 +122,23 @@ internal sealed class Ruleset
     /// servers' health from these names.</summary>
     public static string MarkerOf(Server server) => NameOf("in", server);
 
+    /// <summary>Returns the names of the counters of the TCP handshakes that direct routing has begun with a server on
+    /// another host, and of those that the client then continued. The server's replies bypass the director.</summary>
+    public static (string Begun, string Continued) HandshakeCountersOf(Server server) =>
+        (NameOf("begun", server), NameOf("continued", server));
+
     /// <summary>Returns the match for the ICMP errors of path MTU discovery.</summary>
     public static string TooBig(Balancer balancer) =>
         balancer.IsIpv6 ? "icmpv6 type packet-too-big" : "icmp type destination-unreachable icmp code 4";
 
-    /// <summary>Returns a script that deletes the given chains and sets, except those that this ruleset
+    /// <summary>Returns a script that deletes the given chains, sets and counters, except those that this ruleset
     /// uses.</summary>
-    public string Cleanup(IEnumerable<string> chains, IEnumerable<string> sets)
+    public string Cleanup(IEnumerable<string> chains, IEnumerable<string> sets, IEnumerable<string> counters)
     {
         static bool IsOurs(string name) => name is [>= 'a' and <= 'z', ..] && TableName.Identifier(name) == name;
         return string.Concat(chains.Except(_chains).Where(IsOurs).Select(name => $"delete chain {_table} {name}\n")
-            .Concat(sets.Except(_sets).Where(IsOurs).Select(name => $"delete set {_table} {name}\n")));
+            .Concat(sets.Except(_sets).Where(IsOurs).Select(name => $"delete set {_table} {name}\n"))
+            .Concat(counters.Except(_counters).Where(IsOurs).Select(name => $"delete counter {_table} {name}\n")));
     }
 
     private static string NameOf(string kind, Server server) =>
@@ -177,6 +186,14 @@ internal sealed class Ruleset
         if (status.IsLocal && !_balancer.IsUdp)
         {
             Rule(chain, $"{Attempt} counter name {LocalAssignedCounter}");
+        }
+        else if (!_balancer.IsUdp)
+        {
+            var (begun, continued) = HandshakeCountersOf(status.Server);
+            Counters(begun, continued);
+            Set(Handshakes, $"{AddressType} . inet_service", keepsElements: true);
+            Rule(chain, $"{Attempt} {Flow} != @{Handshakes} add @{Handshakes} {{ {Flow} timeout {HandshakeSeconds}s }} counter name {begun}");
+            Rule(chain, $"tcp flags & syn == 0 {Flow} @{Handshakes} delete @{Handshakes} {{ {Flow} }} counter name {continued}");
         }
 
         Rule(chain, status.IsLocal ? "accept" : $"counter name {AssignedCounter} {send} drop");
@@ -305,9 +322,16 @@ internal sealed class Ruleset
         _rules.Add($"add rule {_table} {chain} {rule}");
     }
 
+    private void Counters(params string[] names) =>
+        _declarations.AddRange(names.Where(_counters.Add).Select(name => $"add counter {_table} {name}"));
+
     private void Set(string name, string type, bool keepsElements)
     {
-        _sets.Add(name);
+        if (!_sets.Add(name))
+        {
+            return;
+        }
+
         _declarations.Add($"add set {_table} {name} {{ type {type}; flags dynamic,timeout; size {SetSize}; }}");
         if (!keepsElements)
         {

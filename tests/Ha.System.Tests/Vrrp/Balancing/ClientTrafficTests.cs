@@ -3,8 +3,8 @@ using static Ha.Tests.Vrrp.Balancing.TestLan;
 
 namespace Ha.Tests.Vrrp.Balancing;
 
-/// <summary>Faults on a director that affect its clients, but not its health checks.</summary>
-public sealed class DirectorFirewallTests : IDisposable
+/// <summary>Faults that affect a balancer's clients, but not its health checks.</summary>
+public sealed class ClientTrafficTests : IDisposable
 {
     private const string LocalProblem = "on this host did not accept", UntrackedProblem = "notrack rule";
 
@@ -87,6 +87,31 @@ public sealed class DirectorFirewallTests : IDisposable
         await director.Run("nft add rule inet f c th dport 80 drop");
         await AttemptUntilReported(
             director, listen, protocol, "the last new connections", async () => Assert.Equal(server.Name, await flow.Server()));
+    }
+
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData(false, "ip addr del 10.66.0.100/32 dev lo", "ip addr add 10.66.0.100/32 dev lo")]
+    [InlineData(true, "nft 'add table inet f; add chain inet f c { type filter hook input priority 0; }; add rule inet f c tcp dport 80 reject with tcp reset'", "nft delete table inet f")]
+    public async Task With_direct_routing_the_server_that_accepts_no_client_is_reported(
+        bool isIpv6, string fault, string repair)
+    {
+        await Lan.Create();
+        var (director, listen) = (await Lan.Director("d", 2, hasStaticAddress: true), new IPEndPoint(AddressOf(Vip, isIpv6), 80));
+        TestHost[] servers = [await Lan.Server("a", 21), await Lan.Server("b", 22)];
+        Array.ForEach(servers, host => Lan.Serve(host, listen));
+        Lan.StartService(director, $$"""
+            balancers.web {
+              listen = "{{listen}}", forward = direct, check.enabled = false
+              servers { a.address = "{{AddressOf(21, isIpv6)}}", b.address = "{{AddressOf(22, isIpv6)}}" }
+            }
+            """);
+        await Lan.Shows(director, "web", "a=in b=in");
+        await servers[1].Run(fault);
+        await AttemptUntilReported(director, listen, "tcp", "on that server, check");
+        await Lan.Shows(director, "web", "a=in b=failing");
+        await servers[1].Run(repair);
+        Assert.Equal(["a", "b"], (await Lan.Sample(30, listen, "direct")).Distinct().Order());
+        await Lan.Shows(director, "web", "a=in b=in");
     }
 
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
