@@ -79,7 +79,8 @@ internal sealed record ClientTraffic(
 
     private static string HandshakeProblem(Balancer balancer) =>
         $"a backend server on another host did not accept the last new connections from clients; on that server, check that {balancer.Listen.Address} is on the loopback interface, "
-        + $"that the service listens on {balancer.Listen}, and that the firewall accepts it. Direct routing cannot reach a container or virtual machine to which the server routes the packets; use forward = full-nat for that";
+        + $"that the service listens on {balancer.Listen}, and that the firewall accepts it. "
+        + "Direct routing cannot reach a container or virtual machine to which the server routes the packets; use forward = full-nat for that";
 
     private static string ForwardedProblem(Balancer balancer) => balancer.Forward == Forwarding.Direct
         ? "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'"
@@ -91,5 +92,6 @@ internal sealed record ClientTraffic(
         "the backend server on this host did not accept the last new connections from clients; "
         + (balancer.Forward == Forwarding.Direct
             ? $"check that it listens on {balancer.Listen}, and that this host's firewall accepts that address and port in its input chain"
-            : "check that it listens on its port itself and not through another NAT rule, and that this host's firewall accepts the server's own address and port in its input chain, for example with 'ct status dnat accept'");
+            : "check that it listens on its port itself and not through another NAT rule, "
+                + "and that this host's firewall accepts the server's own address and port in its input chain, for example with 'ct status dnat accept'");
 }
