@@ -116,9 +116,14 @@ internal static class ServerRules
     /// <summary>True if persistence still assigns clients to the server.</summary>
     public static bool KeepsClients(ServerState state) => state is ServerState.In or ServerState.Checking;
 
-    /// <summary>Returns the number of unanswered checks after which a server is unreachable. An overloaded server
-    /// drops new connections but serves the open ones, so those are reset only after 10 s.</summary>
-    public static int SilentRuns(ServerCheck check) =>
+    /// <summary>True if a result makes the server unreachable unless its host answers a ping. A server whose accept
+    /// queue is full ignores checks, but its open connections must not be reset.</summary>
+    public static bool NeedsPing(ServerCheck check, ServerHealth? before, ServerHealth after) =>
+        after.Silent >= SilentRuns(check) && after.Silent != before?.Silent;
+
+    // The number of unanswered checks after which a server is unreachable. An overloaded server drops new connections
+    // but serves the open ones, so those are reset only after 10 s.
+    private static int SilentRuns(ServerCheck check) =>
         Math.Max(check.Fall, (int)Math.Ceiling(TimeSpan.FromSeconds(10) / (check.Timeout + check.Interval)));
 
     private static ServerStatus Decide(

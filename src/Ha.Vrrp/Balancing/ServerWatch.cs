@@ -53,6 +53,17 @@ internal sealed class ServerWatch : IAsyncDisposable
             ["HA_SERVER_ADDRESS"] = target.Address.ToString(),
             ["HA_SERVER_PORT"] = target.Port.ToString(CultureInfo.InvariantCulture),
         };
+        void Publish(ServerHealth health)
+        {
+            var isChanged = health != _health;
+            _health = health;
+            _checked.TrySetResult();
+            if (isChanged)
+            {
+                changed();
+            }
+        }
+
         try
         {
             while (true)
@@ -63,17 +74,15 @@ internal sealed class ServerWatch : IAsyncDisposable
                 _end.Token.ThrowIfCancellationRequested();
                 var before = _health;
                 var health = ServerRules.Update(check, before ?? _inherited, result);
-
-                // A server whose accept queue is full ignores checks, but its open connections must not be reset.
-                var isLost = health.Silent >= ServerRules.SilentRuns(check) && health.Silent != before?.Silent;
-                _health = isLost && await NetworkProbe.AnswersPing(target.Address, _end.Token)
-                    ? health with { Silent = 0 } : health;
-                _checked.TrySetResult();
-                if (_health != before)
+                if (ServerRules.NeedsPing(check, before, health))
                 {
-                    changed();
+                    // The ping delays only the reset of open connections, not the removal of the server.
+                    Publish(health with { Silent = 0 });
+                    health = await NetworkProbe.AnswersPing(target.Address, check.Timeout, _end.Token)
+                        ? _health! : health;
                 }
 
+                Publish(health);
                 await Task.Delay(check.Interval, time, _end.Token);
             }
         }

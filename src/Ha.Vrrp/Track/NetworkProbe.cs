@@ -48,8 +48,6 @@ internal static class NetworkProbe
     // The length of "HTTP/1.1 200".
     private const int StatusBytes = 12;
 
-    private static readonly TimeSpan s_pingTimeout = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Connects to the target and, if <paramref name="http"/> is set, sends a GET request.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
     public static async Task<ProbeResult> Run(
@@ -88,12 +86,12 @@ internal static class NetworkProbe
         }
     }
 
-    /// <summary>Returns whether a host answers one of two ICMP echo requests.</summary>
+    /// <summary>Returns whether a host answers one of two ICMP echo requests, each within the timeout.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
-    public static async Task<bool> AnswersPing(IPAddress address, CancellationToken cancel)
+    public static async Task<bool> AnswersPing(IPAddress address, TimeSpan timeout, CancellationToken cancel)
     {
         using var ping = new Ping();
-        async Task<bool> Answers() => (await ping.SendPingAsync(address, s_pingTimeout, cancellationToken: cancel))
+        async Task<bool> Answers() => (await ping.SendPingAsync(address, timeout, cancellationToken: cancel))
             .Status == IPStatus.Success;
         try
         {
