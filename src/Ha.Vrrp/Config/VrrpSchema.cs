@@ -60,7 +60,7 @@ public static class VrrpSchema
         Of("virtual-mac", ValueKind.Boolean, "false", "Use the VRRP virtual MAC address instead of the interface's MAC address"),
         Of("virtual-mac-prefix", ValueKind.Boolean, "false", "With virtual-mac, whether each virtual IP keeps its subnet prefix length (such as /24) and so gets a route to its subnet; "
             + "with false, it is added as /32 or /128. Set to true if the interface has no other address in that subnet"),
-        Of("accept", ValueKind.Boolean, "true", "Accept packets addressed to the virtual IPs; set to false on a router that only forwards; the address owner (priority 255) always accepts them"),
+        Of("accept", ValueKind.Boolean, "true", "Accept packets addressed to the virtual IPs; set to false to only forward. The address owner (priority 255) and load balancers always accept them"),
         new("transport", ValueKind.Word, "multicast", "Whether advertisements are sent by multicast, or by unicast to each peer", ["multicast", "unicast"]),
         Of("peers", ValueKind.List, "", "With unicast, further addresses to send advertisements to; the hosts in this router's 'members' block are peers automatically and need not be listed"),
         Of("min-ttl", ValueKind.Integer, "0", "With unicast, the minimum TTL of received advertisements; 255 allows only peers on the same link"),
