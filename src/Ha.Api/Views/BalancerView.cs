@@ -96,7 +96,7 @@ internal static class BalancerView
     private static IEnumerable<string> Problems(List<BalancerReport> reports) =>
     [
         .. reports.Where(report => report.Active && HasNoServer(report))
-            .Select(report => $"Balancer {report.Id} has no backend server in service, and cannot serve new connections to {report.Listen}."
+            .Select(report => $"Balancer {report.Id} on {report.Node} has no backend server in service, and cannot serve new connections to {report.Listen}."
                 + (reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0)
                     is { } better && report.Problem.Length == 0
                     ? $" The balancer on {better.Node} has servers in service. Repair {report.Node}, or move the virtual IP with 'ha move RESOURCE --to {better.Node}'." : "")),
