@@ -35,7 +35,7 @@ internal sealed class BalancerRunner(
     private HashSet<string> _inheritedChains = [];
     private Task? _loop;
     private Installed? _installed;
-    private ClientTraffic? _traffic;
+    private ClientTraffic _traffic = ClientTraffic.None;
     private long _failedAt;
     private int _failures;
     private string _error = "";
@@ -147,8 +147,8 @@ internal sealed class BalancerRunner(
         if (problem.Length == 0 && isActive && _installed is not null)
         {
             var now = time.GetElapsedTime(_origin);
-            _traffic = ClientTraffic.After(_traffic, shown, Nftables.Counters(_installed.Table), now);
-            (problem, shown) = _traffic?.Report(balancer, shown, now) ?? ("", shown);
+            _traffic = _traffic.After(shown, Nftables.Counters(_installed.Table), now);
+            (problem, shown) = _traffic.Report(balancer, shown, now);
         }
 
         problem = problem.Length == 0 ? Strays.Problem() : problem;
@@ -226,9 +226,11 @@ internal sealed class BalancerRunner(
         else
         {
             _installed = new Installed(name, balancer, servers, ruleset.Script, Nftables.Fingerprint(name));
+            if ((before?.Balancer.ListenText, before?.Balancer.Forward) != (balancer.ListenText, balancer.Forward))
+            {
+                _traffic = ClientTraffic.None;
+            }
 
-            // The missing replies may have been those of a server that is out now.
-            _traffic = null;
             if (before is { Fingerprint: not null } && !isIntact)
             {
                 log(true, $"Restored the nftables table {name}, which another program had changed or removed.");
@@ -271,7 +273,7 @@ internal sealed class BalancerRunner(
             log(
                 server.State is "failing" or "unreachable",
                 server.State == BalancerServerReport.In ? $"Backend server '{server.Name}' is in service and gets new connections."
-                    : $"Backend server '{server.Name}' gets no new connections: {server.Reason}.");
+                    : $"Backend server '{server.Name}' is out of service: {server.Reason}.");
         }
     }
 

@@ -1,92 +1,82 @@
 namespace Ha.Vrrp.Balancing;
 
-/// <summary>Detects that the clients' traffic does not get from this host to the servers. Health checks cannot show
-/// that, because they use neither the virtual IP nor the clients' path through the firewall.</summary>
-/// <param name="Forwarded">The traffic for servers on other hosts.</param>
-/// <param name="Local">The traffic for servers on this host.</param>
-/// <param name="Untracked">The traffic that NAT cannot assign to any server.</param>
-/// <param name="Handshakes">With direct routing and TCP, the handshakes with each server on another host.</param>
-internal sealed record ClientTraffic(
-    DroppedConnections Forwarded, DroppedConnections Local, DroppedConnections Untracked,
-    Dictionary<Server, DroppedConnections> Handshakes)
+/// <summary>Detects that the clients' traffic does not get from this host to the servers and back. Health checks cannot
+/// show that, because they use neither the virtual IP nor the clients' path through the firewall.</summary>
+/// <param name="Paths">The state of each path that has counters and leads to a server that is in.</param>
+internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections> Paths)
 {
-    private const string UntrackedProblem =
-        "this host's firewall exempts the clients' packets from connection tracking, but NAT works only on tracked packets; "
-        + "exclude the balancer's address and port from the notrack rule";
+    private const string StillUsed = ". The balancer keeps sending new connections to such a server, unless you drain it";
 
-    /// <summary>Returns the state after a reading of the table's counters. An incomplete reading changes
-    /// nothing.</summary>
-    public static ClientTraffic? After(
-        ClientTraffic? before, List<ServerStatus> servers, Dictionary<string, long> counters, TimeSpan now) =>
-        counters.TryGetValue(Ruleset.AssignedCounter, out var assigned)
-        && counters.TryGetValue(Ruleset.PassedCounter, out var passed)
-        && counters.TryGetValue(Ruleset.LocalAssignedCounter, out var localAssigned)
-        && counters.TryGetValue(Ruleset.LocalPassedCounter, out var localPassed)
-        && counters.TryGetValue(Ruleset.UntrackedCounter, out var untracked)
-            ? new ClientTraffic(
-                DroppedConnections.After(before?.Forwarded, assigned, passed, now),
-                DroppedConnections.After(before?.Local, localAssigned, localPassed, now),
-                DroppedConnections.After(before?.Untracked, untracked, assigned + localAssigned, now),
-                HandshakesAfter(before, servers, counters, now))
-            : before;
+    public static ClientTraffic None => new([]);
+
+    /// <summary>Returns the state after a reading of the table's counters. A failed reading changes nothing.</summary>
+    public ClientTraffic After(List<ServerStatus> servers, Dictionary<string, long> counters, TimeSpan now)
+    {
+        var expectsReplies = counters.GetValueOrDefault(TrafficPath.AnyReplyCounter) > 0;
+        return counters.Count == 0 ? this : new ClientTraffic(servers
+            .SelectMany(status => PathsOf(status)
+                .Where(path => expectsReplies || path != TrafficPath.ReplyOf(status.Server)))
+            .Distinct().Where(path => counters.ContainsKey(path.Entered) && counters.ContainsKey(path.Passed))
+            .ToDictionary(path => path, path => DroppedConnections.After(
+                Paths.GetValueOrDefault(path), counters[path.Entered], counters[path.Passed], now)));
+    }
 
     /// <summary>Returns the problem, which is empty if there is none, and the servers' states to report. The rules keep
     /// the affected servers, so that the next connection can show a repair.</summary>
     public (string Problem, List<ServerStatus> Servers) Report(
         Balancer balancer, List<ServerStatus> servers, TimeSpan now)
     {
-        var problems = new List<string>();
-        void Add(DroppedConnections path, Func<ServerStatus, bool> uses, string reason, string problem)
+        var (problems, reported) = (new List<string>(), new List<ServerStatus>());
+        foreach (var status in servers)
         {
-            if (path.IsConfirmed(now))
+            if (PathsOf(status).Find(path => Paths.GetValueOrDefault(path)?.IsConfirmed(now) == true) is { } broken)
             {
+                var (reason, problem) = Explain(balancer, status, broken);
                 problems.Add(problem);
-                servers = servers.ConvertAll(
-                    one => one.State == ServerState.In && uses(one) ? one.Out(ServerState.Failing, reason) : one);
+                reported.Add(status.Out(ServerState.Failing, reason));
             }
-        }
-
-        Add(Untracked, _ => true, "the clients' traffic bypasses the load balancer", UntrackedProblem);
-        Add(Forwarded, one => !one.IsLocal, "the load balancer's host does not forward its traffic", ForwardedProblem(balancer));
-        Add(Local, one => one.IsLocal, "it does not accept the clients' traffic on the load balancer's host", LocalProblem(balancer));
-        var unanswered = servers.Where(one => one.State == ServerState.In
-            && Handshakes.GetValueOrDefault(one.Server)?.IsConfirmed(now) == true).ToList();
-        if (unanswered.Count > 0)
-        {
-            Add(Handshakes[unanswered[0].Server], unanswered.Contains, "its clients do not complete their connections", HandshakeProblem(balancer));
-        }
-
-        return (string.Join(". In addition, ", problems), servers);
-    }
-
-    private static Dictionary<Server, DroppedConnections> HandshakesAfter(
-        ClientTraffic? before, List<ServerStatus> servers, Dictionary<string, long> counters, TimeSpan now)
-    {
-        var handshakes = new Dictionary<Server, DroppedConnections>();
-        foreach (var server in servers.Select(one => one.Server).Where(one => one.Target is not null))
-        {
-            var names = Ruleset.HandshakeCountersOf(server);
-            if (counters.TryGetValue(names.Begun, out var begun)
-                && counters.TryGetValue(names.Continued, out var continued))
+            else
             {
-                handshakes[server] = DroppedConnections.After(
-                    before?.Handshakes.GetValueOrDefault(server), begun, continued, now);
+                reported.Add(status);
             }
         }
 
-        return handshakes;
+        var canDrain = problems.Count > 0 && reported.Exists(one => one.State is ServerState.In or ServerState.Standby);
+        return (string.Join(". In addition, ", problems.Distinct()) + (canDrain ? StillUsed : ""), reported);
     }
 
-    private static string HandshakeProblem(Balancer balancer) =>
-        $"a backend server on another host did not accept the last new connections from clients; on that server, check that {balancer.Listen.Address} is on the loopback interface, "
-        + $"that the service listens on {balancer.Listen}, and that the firewall accepts it. "
-        + "Direct routing cannot reach a container or virtual machine to which the server routes the packets; use forward = full-nat for that";
+    // In the order in which a packet takes them, so that the first broken one is the cause.
+    private static List<TrafficPath> PathsOf(ServerStatus status) => status.State != ServerState.In ? [] :
+    [
+        TrafficPath.Arrival, .. status.IsLocal ? (TrafficPath[])[] : [TrafficPath.Departure],
+        TrafficPath.ConnectionTo(status.Server), TrafficPath.ReplyOf(status.Server),
+    ];
 
-    private static string ForwardedProblem(Balancer balancer) => balancer.Forward == Forwarding.Direct
-        ? "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'"
-        : "this host did not forward the last new connections to the backend servers, or the servers' replies; accept both directions in the forward chain of its firewall, "
-            + "for example with 'ct status dnat accept', enable IP forwarding on the interfaces involved, and check that the servers accept the connections"
-            + (balancer.Forward == Forwarding.Nat ? "; also check that the servers route their replies through this host" : "");
+    private static (string Reason, string Problem) Explain(Balancer balancer, ServerStatus status, TrafficPath path) =>
+        path == TrafficPath.Arrival ? ("the clients' traffic does not reach the load balancer's rules", ArrivalProblem(balancer))
+        : path == TrafficPath.Departure ? (
+            "the load balancer's host does not forward its traffic",
+            "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'")
+        : path == TrafficPath.ReplyOf(status.Server) ? (
+            "its clients get no replies",
+            "the last new UDP requests to a backend server got no reply; check that the service runs there, and that this host's firewall accepts the replies" + ReturnRouteHint(balancer))
+        : (
+            "its clients cannot connect through the load balancer",
+            status.IsLocal ? LocalProblem(balancer) : RemoteProblem(balancer));
+
+    private static string ArrivalProblem(Balancer balancer) =>
+        "the last new connections from clients arrived on this host, but did not reach the balancer's rules; check that its firewall does not drop them in a prerouting chain"
+        + (balancer.Forward == Forwarding.Direct ? ""
+            : ". NAT needs connection tracking, so also check that no notrack rule matches them, and that the connection tracking table is not full");
+
+    private static string RemoteProblem(Balancer balancer) => balancer.Forward == Forwarding.Direct
+        ? $"a backend server on another host did not accept the last new connections from clients; on that server, check that {balancer.Listen.Address} is on the loopback interface, "
+            + $"that the service listens on {balancer.Listen}, that the firewall accepts it, and that there is a route to the clients"
+        : "this host did not forward the last new connections to a backend server, or that server's replies; accept both directions in the forward chain of its firewall, "
+            + "for example with 'ct status dnat accept', enable IP forwarding on the interfaces involved, and check that the server accepts the connections" + ReturnRouteHint(balancer);
+
+    private static string ReturnRouteHint(Balancer balancer) =>
+        balancer.Forward == Forwarding.Nat ? "; also check that the server routes its replies through this host" : "";
 
     private static string LocalProblem(Balancer balancer) =>
         "the backend server on this host did not accept the last new connections from clients; "

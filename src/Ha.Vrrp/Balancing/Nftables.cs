@@ -70,14 +70,15 @@ internal static class Nftables
         return tables;
     }
 
-    /// <summary>Returns a text that changes whenever the table's rules do. It is empty if there are no rules or the
-    /// table is dormant, and null if the rules cannot be read now.</summary>
+    /// <summary>Returns a text that changes whenever the table's rules do. It is empty if there are no rules, the table
+    /// is dormant or a chain drops packets by default, and null if the rules cannot be read now.</summary>
     public static string? Fingerprint(TableName table)
     {
         var rules = NetlinkMessage.List(
             GetRule, table.IsIpv6, NetlinkMessage.Attribute(TableAttribute, table.Name),
             static rule => Convert.ToBase64String(SHA256.HashData(rule)), out var error);
-        return error is not (0 or NetlinkMessage.Absent) ? null : IsDormant(table) ? "" : string.Concat(rules);
+        return error is not (0 or NetlinkMessage.Absent) ? null
+            : IsDormant(table) || HasDropPolicy(table) ? "" : string.Concat(rules);
     }
 
     /// <summary>Returns the names of a table's chains; none if they cannot be read now.</summary>
@@ -131,6 +132,16 @@ internal static class Nftables
         return NetlinkMessage.List(
             GetTable, table.IsIpv6, [],
             static item => NetlinkMessage.Find(item, FlagsAttribute) is [_, _, _, var flags] && (flags & Dormant) != 0
+                ? NetlinkMessage.Text(item, TableAttribute) : null,
+            out _).Contains(table.Name);
+    }
+
+    private static bool HasDropPolicy(TableName table)
+    {
+        const int PolicyAttribute = 5, Drop = 0;
+        return NetlinkMessage.List(
+            GetChain, table.IsIpv6, [],
+            static item => NetlinkMessage.Find(item, PolicyAttribute) is [_, _, _, Drop]
                 ? NetlinkMessage.Text(item, TableAttribute) : null,
             out _).Contains(table.Name);
     }

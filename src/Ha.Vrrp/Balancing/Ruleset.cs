@@ -32,9 +32,9 @@ internal sealed record TableName(bool IsIpv6, string Name)
 /// clients. So existing connections are not affected by a change or by a restart of this program.</para>
 /// <para>The rules are installed on every possible director, and apply only while the host has the address. If they
 /// were installed after a failover, the kernel would reset the connections whose packets arrive first.</para>
-/// <para>Direct routing forwards packets with a TTL of 1, and never balances such a packet. Otherwise two directors
-/// that are also servers, and so both have the address, could pass a packet back and forth. It uses <c>dup</c> and
-/// <c>drop</c> instead of <c>fwd</c>, so that the kernel resolves the server's MAC address.</para>
+/// <para>Direct routing marks forwarded packets with a low TTL, and never balances such a packet. Otherwise two
+/// directors that are also servers, and so both have the address, could pass a packet back and forth. It uses
+/// <c>dup</c> and <c>drop</c> instead of <c>fwd</c>, so that the kernel resolves the server's MAC address.</para>
 /// </remarks>
 internal sealed class Ruleset
 {
@@ -42,23 +42,15 @@ internal sealed class Ruleset
     /// ones are still balanced.</summary>
     public const int SetSize = 131_072;
 
-    /// <summary>The counters of the packets that were assigned to a server on another host, and of those that then
-    /// passed this host's firewall. With NAT, only the start of a connection counts, so that open connections
-    /// cannot hide that new ones fail. For TCP, that is the SYN and the server's SYN-ACK.</summary>
-    public const string AssignedCounter = "assigned", PassedCounter = "passed";
+    // Enough for a server to route the packet on to a container, also inside a virtual machine.
+    private const int ForwardedTtl = 4;
 
-    /// <summary>The same for the servers on this host. They always count only the start of a connection.</summary>
-    public const string LocalAssignedCounter = "assigned_local", LocalPassedCounter = "passed_local";
-
-    /// <summary>The counter of the connection attempts that bypassed NAT because they are not tracked.</summary>
-    public const string UntrackedCounter = "untracked_requests";
-
-    // Before and after the chains of a firewall.
-    private const string First = "priority -1000000", Last = "priority 1000000";
+    // The priority of the chains that count packets before (negated) and after the chains of a firewall.
+    private const int OuterPriority = 1_000_000;
 
     private const string SynAck = "tcp flags & (syn | ack) == syn | ack";
 
-    // The connections whose handshake has begun. Linux retransmits a SYN for about two minutes.
+    // The connections whose handshake has started. Linux retransmits a SYN for about two minutes.
     private const string Handshakes = "handshakes";
     private const int HandshakeSeconds = 150;
 
@@ -81,7 +73,6 @@ internal sealed class Ruleset
     {
         (_table, _balancer) = (table, balancer);
         _servers = [.. servers.Where(status => status.Server.Target is not null)];
-        Counters(AssignedCounter, PassedCounter, LocalAssignedCounter, LocalPassedCounter, UntrackedCounter);
         if (balancer.Forward == Forwarding.Direct)
         {
             AddDirectRouting();
@@ -89,14 +80,10 @@ internal sealed class Ruleset
         else
         {
             AddNat();
+            CountNatTraffic();
         }
 
         AddChoice();
-        if (_servers.Exists(status => status.IsLocal))
-        {
-            CountLocalTraffic();
-        }
-
         Script = $"add table {table}\nflush table {table}\n{string.Join('\n', _declarations.Concat(_rules))}\n";
     }
 
@@ -115,17 +102,18 @@ internal sealed class Ruleset
 
     private string Attempt => _balancer.IsUdp ? "meta l4proto udp" : "tcp flags & (syn | ack) == syn";
 
+    private string ToService => $"{Ip} daddr {_balancer.Listen.Address} {ToPort}";
+
     private string OriginallyOurs =>
-        $"ct original {Ip} daddr {_balancer.Listen.Address} ct original proto-dst {_balancer.Listen.Port}";
+        $"meta l4proto {_balancer.Protocol} ct original {Ip} daddr {_balancer.Listen.Address} ct original proto-dst {_balancer.Listen.Port}";
 
     /// <summary>Returns the name of the empty chain that exists while a server is in. The next process reads the
     /// servers' health from these names.</summary>
     public static string MarkerOf(Server server) => NameOf("in", server);
 
-    /// <summary>Returns the names of the counters of the TCP handshakes that direct routing has begun with a server on
-    /// another host, and of those that the client then continued. The server's replies bypass the director.</summary>
-    public static (string Begun, string Continued) HandshakeCountersOf(Server server) =>
-        (NameOf("begun", server), NameOf("continued", server));
+    /// <summary>Returns the name of a server's chain, set or counter.</summary>
+    public static string NameOf(string kind, Server server) =>
+        $"{kind}_{TableName.Identifier(server.Target!.Address.ToString())}_{server.Target.Port}";
 
     /// <summary>Returns the match for the ICMP errors of path MTU discovery.</summary>
     public static string TooBig(Balancer balancer) =>
@@ -141,14 +129,17 @@ internal sealed class Ruleset
             .Concat(counters.Except(_counters).Where(IsOurs).Select(name => $"delete counter {_table} {name}\n")));
     }
 
-    private static string NameOf(string kind, Server server) =>
-        $"{kind}_{TableName.Identifier(server.Target!.Address.ToString())}_{server.Target.Port}";
-
     private void AddDirectRouting()
     {
         // After defragmentation (-400), and before connection tracking (-200).
         Chain("direct", "type filter hook prerouting priority -290");
-        Rule("direct", $"{Ip} daddr {_balancer.Listen.Address} iif != lo {Ttl} != 1 fib daddr type local goto incoming");
+        var fromClient = $"iif != lo {Ttl} > {ForwardedTtl} fib daddr type local";
+        Rule(First("prerouting"), $"{ToService} {Attempt} {fromClient} {Count(TrafficPath.Arrival.Entered)}");
+        Rule("direct", $"{Ip} daddr {_balancer.Listen.Address} {fromClient} goto incoming");
+
+        // A server that lacks the address routes the packets back. A TTL of 1 is left to traceroute.
+        Rule("direct", $"{ToService} {Ttl} 2-{ForwardedTtl - 1} fib daddr type local drop");
+        Rule(_balancer.IsUdp ? "established" : "opening", Count(TrafficPath.Arrival.Passed));
         Rule("incoming", $"{ToPort} goto established");
         if (_balancer.IsUdp)
         {
@@ -162,8 +153,7 @@ internal sealed class Ruleset
 
         Rule("incoming", $"{TooBig(_balancer)} limit rate 1000/second goto path_mtu");
         Chain("path_mtu");
-        Chain("passed", $"type filter hook postrouting {Last}");
-        Rule("passed", $"{Ip} daddr {_balancer.Listen.Address} {Ttl} 1 {ToPort} counter name {PassedCounter}");
+        Rule(Last("postrouting"), $"{ToService} {Ttl} {ForwardedTtl} {Count(TrafficPath.Departure.Passed)}");
         foreach (var status in _servers)
         {
             AddDirectServer(status);
@@ -179,24 +169,12 @@ internal sealed class Ruleset
     private void AddDirectServer(ServerStatus status)
     {
         var (flows, chain) = (NameOf("flows", status.Server), NameOf("to", status.Server));
-        var send = $"{Ttl} set 2 dup to {status.Server.Target!.Address}";
+        var send = $"{Ttl} set {ForwardedTtl + 1} dup to {status.Server.Target!.Address}";
         var keeps = ServerRules.KeepsFlows(_balancer, status.State);
         Set(flows, $"{AddressType} . inet_service", keeps);
         Rule(chain, $"update @{flows} {{ {Flow} timeout {(_balancer.IsUdp ? UdpFlowSeconds : TcpFlowSeconds)}s }}");
-        if (status.IsLocal && !_balancer.IsUdp)
-        {
-            Rule(chain, $"{Attempt} counter name {LocalAssignedCounter}");
-        }
-        else if (!_balancer.IsUdp)
-        {
-            var (begun, continued) = HandshakeCountersOf(status.Server);
-            Counters(begun, continued);
-            Set(Handshakes, $"{AddressType} . inet_service", keepsElements: true);
-            Rule(chain, $"{Attempt} {Flow} != @{Handshakes} add @{Handshakes} {{ {Flow} timeout {HandshakeSeconds}s }} counter name {begun}");
-            Rule(chain, $"tcp flags & syn == 0 {Flow} @{Handshakes} delete @{Handshakes} {{ {Flow} }} counter name {continued}");
-        }
-
-        Rule(chain, status.IsLocal ? "accept" : $"counter name {AssignedCounter} {send} drop");
+        CountDirectConnections(status, chain);
+        Rule(chain, status.IsLocal ? "accept" : $"{Count(TrafficPath.Departure.Entered)} {send} drop");
         if (!keeps)
         {
             return;
@@ -216,25 +194,36 @@ internal sealed class Ruleset
         }
     }
 
+    private void CountDirectConnections(ServerStatus status, string chain)
+    {
+        var path = TrafficPath.ConnectionTo(status.Server);
+        if (!_balancer.IsUdp)
+        {
+            Set(Handshakes, $"{AddressType} . inet_service", keepsElements: true);
+            Rule(chain, $"{Attempt} {Flow} != @{Handshakes} add @{Handshakes} {{ {Flow} timeout {HandshakeSeconds}s }} {Count(path.Entered)}");
+            Rule(chain, $"tcp flags & syn == 0 {Flow} @{Handshakes} delete @{Handshakes} {{ {Flow} }} {Count(path.Passed)}");
+        }
+        else if (status.IsLocal)
+        {
+            // The server is chosen before connection tracking has determined the packet's state.
+            var request = $"{ToService} iif != lo ct state new,untracked";
+            Rule(First("input"), $"{request} {Count(path.Entered)}");
+            Rule(Last("input"), $"{request} {Count(path.Passed)}");
+        }
+    }
+
     private void AddNat()
     {
         foreach (var hook in (string[])["prerouting", "output"])
         {
             // Before the NAT rules of other programs, which use the priorities -100 and 100.
             Chain($"nat_{hook}", $"type nat hook {hook} priority -110");
-            Rule($"nat_{hook}", $"{Ip} daddr {_balancer.Listen.Address} {ToPort} fib daddr type local goto choose");
+            Rule($"nat_{hook}", $"{ToService} fib daddr type local goto choose");
         }
 
         // Without a chain on the way back, older kernels do not translate the replies.
         Chain("nat_postrouting", "type nat hook postrouting priority 90");
-        var ours = $"meta l4proto {_balancer.Protocol} ct status dnat {OriginallyOurs}";
-        Rule("nat_postrouting", $"{ours} {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
-        Chain("passed_nat", $"type filter hook forward {Last}");
-        Rule("passed_nat", $"{(_balancer.IsUdp ? "ct state new" : SynAck)} {ours} counter name {PassedCounter}");
-
-        // The kernel skips NAT chains for untracked packets, and delivers them to this host.
-        Chain("bypassed", $"type filter hook input {First}");
-        Rule("bypassed", $"{Ip} daddr {_balancer.Listen.Address} {ToPort} {Attempt} iif != lo ct state untracked counter name {UntrackedCounter}");
+        Rule("nat_postrouting", $"{OriginallyOurs} ct status dnat {(_balancer.Forward == Forwarding.FullNat ? "masquerade" : "accept")}");
         if (_balancer is { Forward: Forwarding.FullNat, IsUdp: false })
         {
             // A connection without a tracking entry cannot continue. Another server may never reset it: its firewall
@@ -245,34 +234,40 @@ internal sealed class Ruleset
         foreach (var status in _servers)
         {
             // This host's own connections take another path through its firewall.
-            var counter = status.IsLocal ? LocalAssignedCounter : AssignedCounter;
-            Rule(NameOf("to", status.Server), $"fib saddr type != local {Attempt} counter name {counter}");
+            var count = Count(TrafficPath.ConnectionTo(status.Server).Entered);
+            Rule(NameOf("to", status.Server), $"fib saddr type != local {Attempt} {count}");
             Rule(NameOf("to", status.Server), $"meta l4proto {_balancer.Protocol} dnat to {status.Server.Target}");
         }
     }
 
-    // A chain cannot change its hook, so each protocol has its own.
-    private void CountLocalTraffic()
+    private void CountNatTraffic()
     {
-        var (isDirect, listen) = (_balancer.Forward == Forwarding.Direct, _balancer.Listen);
-        if (_balancer.IsUdp)
+        // An untracked packet skips the NAT chains, and fails the second match.
+        Rule(First("prerouting"), $"{ToService} {Attempt} iif != lo fib daddr type local {Count(TrafficPath.Arrival.Entered)}");
+        Rule(Last("prerouting"), $"{Attempt} {OriginallyOurs} ct direction original iif != lo {Count(TrafficPath.Arrival.Passed)}");
+        CountByServer("connected", TrafficPath.ConnectionTo);
+        if (!_balancer.IsUdp)
         {
-            var request = isDirect ? $"{Ip} daddr {listen.Address} {ToPort}" : $"meta l4proto udp {OriginallyOurs}";
-            var first = $"{request} iif != lo ct state new,untracked";
-            Chain("local_requests", $"type filter hook input {Last}");
-            Rule("local_requests", $"{first} counter name {LocalPassedCounter}");
-            if (isDirect)
-            {
-                // Direct routing assigns a packet before connection tracking has determined its state.
-                Chain("local_arrivals", $"type filter hook input {First}");
-                Rule("local_arrivals", $"{first} counter name {LocalAssignedCounter}");
-            }
+            Rule(Last("postrouting"), $"{SynAck} {OriginallyOurs} oif != lo goto connected");
+            return;
         }
-        else
+
+        // A packet from this host has no input interface.
+        Rule(Last("postrouting"), $"{OriginallyOurs} ct state new iif != 0 goto connected");
+        Rule(Last("input"), $"{OriginallyOurs} ct state new iif != lo goto connected");
+        var reply = $"{OriginallyOurs} ct direction reply";
+        CountByServer("replied", TrafficPath.ReplyOf);
+        Rule(Last("prerouting"), $"{reply} {Count(TrafficPath.AnyReplyCounter)}");
+        Rule(Last("postrouting"), $"{reply} oif != lo {Count(TrafficPath.AnyReplyCounter)} goto replied");
+    }
+
+    private void CountByServer(string chain, Func<Server, TrafficPath> pathOf)
+    {
+        Chain(chain);
+        foreach (var server in _servers.Select(status => status.Server))
         {
-            var reply = isDirect ? $"{Ip} saddr {listen.Address} tcp sport {listen.Port}" : OriginallyOurs;
-            Chain("local_replies", $"type filter hook output {Last}");
-            Rule("local_replies", $"{SynAck} {reply} oif != lo counter name {LocalPassedCounter}");
+            var match = $"meta l4proto {_balancer.Protocol} ct reply {Ip} saddr {server.Target!.Address} ct reply proto-src {server.Target.Port}";
+            Rule(chain, $"{match} {Count(pathOf(server).Passed)} accept");
         }
     }
 
@@ -322,8 +317,27 @@ internal sealed class Ruleset
         _rules.Add($"add rule {_table} {chain} {rule}");
     }
 
-    private void Counters(params string[] names) =>
-        _declarations.AddRange(names.Where(_counters.Add).Select(name => $"add counter {_table} {name}"));
+    // These return the chain that sees a hook's packets before, or after, those of a firewall.
+    private string First(string hook) => FilterChain($"first_{hook}", hook, -OuterPriority);
+
+    private string Last(string hook) => FilterChain($"last_{hook}", hook, OuterPriority);
+
+    private string FilterChain(string name, string hook, int priority)
+    {
+        Chain(name, $"type filter hook {hook} priority {priority}");
+        return name;
+    }
+
+    // Declares a counter, and returns the statement that increments it.
+    private string Count(string name)
+    {
+        if (_counters.Add(name))
+        {
+            _declarations.Add($"add counter {_table} {name}");
+        }
+
+        return $"counter name {name}";
+    }
 
     private void Set(string name, string type, bool keepsElements)
     {

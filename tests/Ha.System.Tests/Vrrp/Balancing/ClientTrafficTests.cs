@@ -7,6 +7,7 @@ namespace Ha.Tests.Vrrp.Balancing;
 public sealed class ClientTrafficTests : IDisposable
 {
     private const string LocalProblem = "on this host did not accept", UntrackedProblem = "notrack rule";
+    private const string ArrivalProblem = "prerouting chain", ReplyProblem = "got no reply";
 
     private readonly Lazy<TestLan> _lan = new();
 
@@ -28,6 +29,12 @@ public sealed class ClientTrafficTests : IDisposable
     [InlineData("direct", "udp", true, "input", "udp dport 80 drop", "d=failing a=in", LocalProblem)]
     [InlineData("full-nat", "tcp", false, "prerouting", "tcp dport 80 notrack", "d=failing a=failing", UntrackedProblem)]
     [InlineData("full-nat", "udp", true, "prerouting", "udp dport 80 notrack", "d=failing a=failing", UntrackedProblem)]
+    [InlineData("full-nat", "tcp", true, "prerouting", "tcp dport 80 drop", "d=failing a=failing", ArrivalProblem)]
+    [InlineData("direct", "tcp", false, "prerouting", "tcp dport 80 drop", "d=failing a=failing", ArrivalProblem)]
+    [InlineData("direct", "udp", true, "prerouting", "udp dport 80 drop", "d=failing a=failing", ArrivalProblem)]
+    [InlineData("full-nat", "tcp", false, "postrouting", "tcp sport 8080 drop", "d=failing a=failing", "did not forward")]
+    [InlineData("full-nat", "udp", false, "postrouting", "udp dport 8080 drop", "d=in a=failing", "did not forward")]
+    [InlineData("full-nat", "udp", true, "forward", "udp sport 8080 drop", "d=in a=failing", ReplyProblem)]
     public async Task A_rule_that_keeps_clients_from_a_server_is_reported_until_it_is_removed(
         string forward, string protocol, bool isIpv6, string hook, string rule, string states, string problem)
     {
@@ -52,8 +59,7 @@ public sealed class ClientTrafficTests : IDisposable
         await AssertBothServe();
 
         await director.Run($"nft 'add table inet f; add chain inet f c {{ type filter hook {hook} priority -300; }}; add rule inet f c {rule}'");
-        await AttemptUntilReported(director, listen, protocol, problem);
-        await Lan.Shows(director, "web", states);
+        await AttemptUntilReported(director, listen, protocol, problem, states: states);
         await director.Run("nft delete table inet f");
         await AssertBothServe();
         await Lan.Shows(director, "web", "d=in a=in");
@@ -90,6 +96,7 @@ public sealed class ClientTrafficTests : IDisposable
     }
 
     [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData(false, "echo 1 > /proc/sys/net/ipv4/ip_forward; ip addr del 10.66.0.100/32 dev lo", "ip addr add 10.66.0.100/32 dev lo")]
     [InlineData(false, "ip addr del 10.66.0.100/32 dev lo", "ip addr add 10.66.0.100/32 dev lo")]
     [InlineData(true, "nft 'add table inet f; add chain inet f c { type filter hook input priority 0; }; add rule inet f c tcp dport 80 reject with tcp reset'", "nft delete table inet f")]
     public async Task With_direct_routing_the_server_that_accepts_no_client_is_reported(
@@ -114,8 +121,67 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "a=in b=in");
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
-    public async Task A_dormant_table_is_restored()
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData("tcp")]
+    [InlineData("udp")]
+    public async Task With_NAT_one_server_whose_replies_bypass_the_director_is_reported_through_changes_of_the_others(
+        string protocol)
+    {
+        await Lan.Create();
+        var (director, listen) = (await Lan.Director("d", 2, hasStaticAddress: true), new IPEndPoint(AddressOf(Vip), 80));
+        TestHost[] servers = [await Lan.Server("a", 21), await Lan.Server("b", 22)];
+        Array.ForEach(servers, host => Lan.Serve(host, new IPEndPoint(IPAddress.Any, 80), protocol == "udp"));
+        await servers[0].Run("ip route add 10.66.0.10 via 10.66.0.2");
+        Lan.StartService(director, $$"""
+            balancers.web {
+              listen = "{{listen}}/{{protocol}}", forward = nat, check.enabled = false
+              servers { a.address = 10.66.0.21, b.address = 10.66.0.22 }
+            }
+            """);
+        await Lan.Shows(director, "web", "a=in b=in");
+        await AttemptUntilReported(director, listen, protocol, "routes its replies through this host");
+        await Lan.Shows(director, "web", "a=in b=failing");
+        Assert.Equal(0, (await Lan.Vrrp(director, "drain web a")).Code);
+        await Lan.Shows(director, "web", "a=drained b=failing");
+    }
+
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Direct_routing_reaches_the_published_port_of_a_container(bool isIpv6)
+    {
+        await Lan.Create();
+        var (director, server) = (await Lan.Director("d", 2, hasStaticAddress: true), await Lan.Server("a", 21));
+        using TestHost first = new("on-d"), second = new("on-a");
+        var (gateway, inside) = (AddressOf(1, isIpv6, 80), AddressOf(2, isIpv6, 80));
+        var (family, prefix) = isIpv6 ? ("ip6", "/64 nodad") : ("ip", "/24");
+        foreach (var (host, container) in ((TestHost, TestHost)[])[(director, first), (server, second)])
+        {
+            await host.Run($$"""
+                ip link add c0 up type veth peer name e0 netns {{container.Pid}}; ip addr add {{gateway}}{{prefix}} dev c0
+                echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding
+                nft 'add table {{family}} c; add chain {{family}} c p { type nat hook prerouting priority -100; }'
+                nft 'add rule {{family}} c p fib daddr type local tcp dport 80 dnat to {{inside}}'
+                """);
+            await container.Run($"ip link set e0 up; ip addr add {inside}{prefix} dev e0; ip route add default via {gateway}");
+            Lan.Serve(container, new IPEndPoint(inside, 80));
+        }
+
+        var listen = new IPEndPoint(AddressOf(Vip, isIpv6), 80);
+        Lan.StartService(director, $$"""
+            balancers.web {
+              listen = "{{listen}}", forward = direct, check.enabled = false
+              servers { d.address = "{{AddressOf(2, isIpv6)}}", a.address = "{{AddressOf(21, isIpv6)}}" }
+            }
+            """);
+        await Lan.Shows(director, "web", "d=in a=in");
+        Assert.Equal(["on-a", "on-d"], (await Lan.Sample(30, listen, "direct")).Distinct().Order());
+    }
+
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData("add $(nft list tables) { flags dormant; }")]
+    [InlineData("add chain $(nft list tables | cut -d' ' -f2-) first_prerouting { policy drop; }")]
+    public async Task A_table_that_was_disabled_without_a_change_of_its_rules_is_restored(string change)
     {
         await Lan.Create();
         var (director, server) = (await Lan.Director("d", 2, hasStaticAddress: true), await Lan.Server("a", 21));
@@ -124,7 +190,7 @@ public sealed class ClientTrafficTests : IDisposable
             balancers.web { listen = "10.66.0.100:80", check.enabled = false, servers.a.address = 10.66.0.21 }
             """);
         await Lan.Shows(director, "web", "a=in");
-        await director.Run("nft \"add $(nft list tables) { flags dormant; }\"");
+        await director.Run($"nft \"{change}\"");
         await Eventually.TrueAsync(
             async () => await Lan.Sample(1, new IPEndPoint(AddressOf(Vip), 80), "full-nat") is ["a"], details: () => Lan.Logs);
     }
@@ -186,13 +252,15 @@ public sealed class ClientTrafficTests : IDisposable
     }
 
     private Task AttemptUntilReported(
-        TestHost director, IPEndPoint listen, string protocol, string problem, Func<Task>? beforeEach = null) =>
+        TestHost director, IPEndPoint listen, string protocol, string problem, Func<Task>? beforeEach = null,
+        string? states = null) =>
         Eventually.TrueAsync(
             async () =>
             {
                 await (beforeEach?.Invoke() ?? Task.CompletedTask);
                 await Lan.Client.Run($"timeout 0.2 bash -c 'echo > /dev/{protocol}/{listen.Address}/{listen.Port}' || true");
-                return (await Lan.Vrrp(director, "balancers")).Out.Contains(problem, StringComparison.Ordinal);
+                return (await Lan.Vrrp(director, "balancers")).Out.Contains(problem, StringComparison.Ordinal)
+                    && (states is null || states == await Lan.States(director, "web"));
             },
             problem, () => Lan.Logs);
 }

@@ -107,8 +107,11 @@ internal sealed class TestLan : IDisposable
         CommandLine.Run(null, ["vrrp", .. line.Split(' '), "--control", Folder.File($"{host.Name}.sock")]);
 
     /// <summary>Waits until a balancer's servers have the given states, as in "a=in b=failing".</summary>
-    public Task Shows(TestHost host, string balancer, string expected) => Eventually.EqualAsync(
-        expected, async () => StatesIn(JsonNode.Parse((await Vrrp(host, "balancers --json")).Out), balancer), () => Logs);
+    public Task Shows(TestHost host, string balancer, string expected) =>
+        Eventually.EqualAsync(expected, () => States(host, balancer), () => Logs);
+
+    public async Task<string> States(TestHost host, string balancer) =>
+        StatesIn(JsonNode.Parse((await Vrrp(host, "balancers --json")).Out), balancer);
 
     public static string StatesIn(JsonNode? reply, string balancer) => string.Join(
         ' ', reply?["balancers"]?.AsArray().Where(one => (string?)one!["id"] == balancer)
