@@ -19,7 +19,7 @@ internal static class KeepalivedVirtualServer
     /// <summary>Adds the block's balancer to the file, or one for each member of a virtual_server_group.</summary>
     public static void Take(KeepalivedFile file, KeepalivedStatement block)
     {
-        var forward = Last(block, "lb_kind", "lvs_method");
+        var forward = MethodOf(block);
         var protocol = Last(block, "protocol");
         var (method, transport) = (forward?.Value.ToUpperInvariant() ?? "NAT", protocol?.Value.ToLowerInvariant() ?? "udp");
         if (method is not ("DR" or "NAT") || transport is not ("tcp" or "udp"))
@@ -157,6 +157,10 @@ internal static class KeepalivedVirtualServer
         {
             switch (statement.Name)
             {
+                case "persistence_timeout" when uint.TryParse(statement.Value, out var seconds) && seconds > 86_400:
+                    file.LoseOnce(statement, $"{seconds} was reduced to one day, which is the longest persistence that ha supports");
+                    settings.Insert(0, ("persistence", HoconWriter.Text("24h")));
+                    break;
                 case "persistence_timeout" when statement.Value != "0":
                     if (file.Seconds(statement, statement.Value.Length > 0 ? statement.Value : "360") is { } timeout)
                     {
@@ -217,6 +221,13 @@ internal static class KeepalivedVirtualServer
 
         return [("fallback", HoconWriter.Text(target.ToString()))];
     }
+
+    // The block's method is only the default for its real servers, but a sorry_server uses it too.
+    private static KeepalivedStatement? MethodOf(KeepalivedStatement block) =>
+        (block.Block ?? []).Where(statement => statement.Name == "real_server")
+        .Select(server => Last(server, "lb_kind", "lvs_method"))
+        .DistinctBy(own => own?.Value.ToUpperInvariant()).ToList() is [{ } common]
+        && Last(block, "sorry_server") is null ? common : Last(block, "lb_kind", "lvs_method");
 
     private static IPEndPoint? TargetOf(
         KeepalivedFile file, KeepalivedStatement server, IPEndPoint listen, string method)

@@ -84,6 +84,7 @@ public sealed class VirtualServerImportTests
     [InlineData("group none", "", "", "virtual_server_group none is not defined or is empty")]
     [InlineData("192.0.2.100 80", "lb_algo fo", "", "lb_algo fo is not supported")]
     [InlineData("192.0.2.100 80", "quorum 2", "", "quorum is not supported")]
+    [InlineData("192.0.2.100 80", "persistence_timeout 172800", "", "172800 was reduced to one day")]
     [InlineData("192.0.2.100 80", "ops", "", "ops is not supported")]
     [InlineData("192.0.2.100 80", "persistence_granularity 255.255.255.0", "", "persistence_granularity is not supported")]
     [InlineData("192.0.2.100 80", "sorry_server 127.0.0.1 80", "", "NAT to a loopback address")]
@@ -176,6 +177,14 @@ public sealed class VirtualServerImportTests
         Assert.Empty(result.Problems);
         Assert.Contains(expected, result.Text, StringComparison.Ordinal);
         Assert.Single(result.Notes, note => note.Contains("keepalived ignores it too", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_method_that_all_servers_set_applies_to_the_balancer()
+    {
+        var result = Import("virtual_server 192.0.2.100 80 { ; real_server 192.0.2.21 { ; lvs_method DR ; } ; real_server 192.0.2.22 { ; lb_kind DR ; } ; }");
+        Assert.Empty(result.Problems);
+        Assert.Contains("forward = direct", result.Text, StringComparison.Ordinal);
     }
 
     [Fact]
