@@ -63,6 +63,10 @@ internal sealed class RouterFacts : IRouterFacts, IDisposable
     public bool AwaitsProbeHere(string resource) => HostView.AwaitsProbe(_node.View.Cib, Self, resource);
 
     /// <inheritdoc/>
+    public bool IsConfigured(string resource) =>
+        _node.View.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).Any(one => one.Id == resource);
+
+    /// <inheritdoc/>
     public bool IsPromotedHere(string resource) => HostView.IsPromoted(_node.View.Cib, Self, resource);
 
     /// <inheritdoc/>

@@ -162,11 +162,12 @@ internal sealed class RouterReconciler(
         };
     }
 
-    // The CIB can change between the two queries, so the missing probe is checked on both sides.
+    // The CIB can change between the two queries, so the missing probe is checked on both sides. A resource that was
+    // removed or renamed keeps its last state until the router gets its new parameters, which maintenance mode delays.
     private bool IsActiveHere(string resource)
     {
         var wasUnprobed = facts.AwaitsProbeHere(resource);
-        if (facts.IsActiveHere(resource))
+        if (facts.IsActiveHere(resource) || (WasActiveHere(resource) && !facts.IsConfigured(resource)))
         {
             _lastActiveAt[resource] = Now;
         }
@@ -175,8 +176,11 @@ internal sealed class RouterReconciler(
             _lastActiveAt.Remove(resource);
         }
 
-        return _lastActiveAt.TryGetValue(resource, out var at) && Now - at < s_probeLimit;
+        return WasActiveHere(resource);
     }
+
+    private bool WasActiveHere(string resource) =>
+        _lastActiveAt.TryGetValue(resource, out var at) && Now - at < s_probeLimit;
 
     // Records a role change that the process made on its own.
     private void TrackRole(VirtualRouterRole? role)

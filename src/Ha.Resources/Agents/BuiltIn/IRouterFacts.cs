@@ -32,6 +32,9 @@ public interface IRouterFacts
     /// <summary>Returns true if the resource's state on this node is unknown until it has been probed.</summary>
     bool AwaitsProbeHere(string resource);
 
+    /// <summary>Returns false if the resource has been removed or renamed.</summary>
+    bool IsConfigured(string resource);
+
     /// <summary>True if the committed state shows an instance of the resource promoted on this node.</summary>
     bool IsPromotedHere(string resource);
 

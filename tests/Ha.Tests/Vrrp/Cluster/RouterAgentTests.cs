@@ -149,19 +149,21 @@ public sealed class RouterAgentTests
         Assert.Contains(world.Process.Orders, order => order is { Kind: RouterOrderKind.Bound, IsOn: true });
     }
 
-    [Fact]
-    public async Task A_tracked_resource_keeps_its_state_until_it_is_probed_again()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_tracked_resource_keeps_its_state_while_it_is_probed_again_or_not_configured(bool isRemoved)
     {
         using var world = new RouterAgentWorld("free", "track_resources", "web");
         world.SetActive("web", true);
         await world.Run("start");
         await world.Until("its score", () => world.Attribute("master-r") == "100");
-        world.IsProbing = true;
+        (world.IsProbing, world.IsRemoved) = (!isRemoved, isRemoved);
         world.SetActive("web", false);
         world.SetOrder("n3", "n2", "n1");
         await world.Until("the new rank", () => world.Process.Orders.Any(order => order is { Kind: RouterOrderKind.Rank, Number: 3 }));
         Assert.DoesNotContain(world.Process.Orders, order => order is { Kind: RouterOrderKind.Track, Number: > 0 });
-        world.IsProbing = false;
+        (world.IsProbing, world.IsRemoved) = (false, false);
         world.SetActive("web", false);
         await world.Until("no score", () => world.Attribute("master-r") is null);
     }

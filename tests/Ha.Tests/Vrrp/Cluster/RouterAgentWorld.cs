@@ -62,6 +62,10 @@ internal sealed class RouterAgentWorld : IRouterFacts, IDisposable
 
     public bool IsProbing { get; set; }
 
+    public bool IsConfigured(string resource) => !IsRemoved;
+
+    public bool IsRemoved { get; set; }
+
     public bool IsPromotedHere(string resource) => IsPromoted;
 
     public string? Attribute(string node, string name)
