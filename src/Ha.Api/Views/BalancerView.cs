@@ -107,6 +107,6 @@ internal static class BalancerView
            orderby report.Active descending
            group (report.Node, server.Reason) by server.Name into same
            let nodes = same.Count() == reports.Count ? "" : $" on {CauseText.Join(same.Select(one => one.Node))}"
-           select $"Backend server {same.Key} is out of service in balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
+           select $"Backend server {same.Key} is failing in balancer {reports[0].Id}{nodes}: {same.First().Reason}.",
     ];
 }

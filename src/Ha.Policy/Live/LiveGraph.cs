@@ -18,6 +18,7 @@ internal static class LiveGraph
     public static TransitionGraph Of(PolicyRun run, Status status, List<Synapse> synapses, LiveHolds holds)
     {
         synapses = HandoverOrders.AddTo(RenameOrders.AddTo(RemovalOrders.AddTo(synapses, status), run), run);
+        synapses = BalancerOrders.AddTo(synapses, holds);
         var numbers = new Dictionary<PolicyAction, int>(synapses.Count, ReferenceEqualityComparer.Instance);
         foreach (var synapse in synapses)
         {

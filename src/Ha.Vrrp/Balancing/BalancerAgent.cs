@@ -83,7 +83,8 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisp
             // A probe that finds the table of an earlier daemon adopts it.
             OperationName.Start or OperationName.ReloadAgent or OperationName.Monitor => Outcome(
                 await _running.GetOrAdd(id, _ => new ClusterBalancer(id, table, context, IsStray))
-                    .Runner.Configure(balancer)),
+                    .Runner.Configure(
+                        balancer, request.Action == OperationName.Monitor ? default : request.Timeout * 0.75)),
             _ => (OcfExit.Unimplemented, $"ha:balancer does not support the action {request.Action}"),
         };
     }
@@ -120,6 +121,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisp
         }
 
         var error = Nftables.Delete(one => one.Name == table);
+        running?.Runner.EndUdpFlows();
         if (running is not null && context.Facts.IsActive)
         {
             // Readers ignore the report of a stopped balancer, so the stop does not depend on this change.

@@ -62,8 +62,10 @@ internal sealed class BalancerRunner(
     public void Wake() => _wakes.Writer.TryWrite(true);
 
     /// <summary>Starts the balancer or changes its settings, and returns when the rules are installed.</summary>
+    /// <param name="balancer">The settings.</param>
+    /// <param name="startLimit">How long slow first checks may take while no server has passed one.</param>
     /// <returns>An error message, or empty on success. After an error, the runner keeps trying.</returns>
-    public async Task<string> Configure(Balancer balancer)
+    public async Task<string> Configure(Balancer balancer, TimeSpan startLimit = default)
     {
         await _gate.WaitAsync();
         try
@@ -75,8 +77,12 @@ internal sealed class BalancerRunner(
 
             (_balancer, _failures) = (balancer, 0);
             await UpdateWatches(balancer, [.. serversOf(balancer)]);
-            await Task.WhenAll(_watches.Values.Select(watch => watch.Known)).WaitAsync(s_firstChecks, time)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await AwaitFirstChecks(s_firstChecks);
+            if (startLimit > s_firstChecks && !_watches.Values.Any(watch => watch.Health is { IsGood: true }))
+            {
+                await AwaitFirstChecks(startLimit - s_firstChecks);
+            }
+
             await Update(balancer);
             _loop ??= Task.Run(Repeat);
             return _error;
@@ -107,6 +113,16 @@ internal sealed class BalancerRunner(
         }
     }
 
+    /// <summary>Ends the UDP flows after the table was deleted. They would otherwise keep their servers for as long as
+    /// their clients send.</summary>
+    public void EndUdpFlows()
+    {
+        if (_installed is { Balancer.IsUdp: true })
+        {
+            EndTranslatedFlows(_installed.Balancer);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
@@ -115,6 +131,10 @@ internal sealed class BalancerRunner(
         await UpdateWatches(_balancer, []);
         _gate.Release();
     }
+
+    private async Task AwaitFirstChecks(TimeSpan limit) =>
+        await Task.WhenAll(_watches.Values.Select(watch => watch.Known)).WaitAsync(limit, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task Repeat()
     {
@@ -226,11 +246,7 @@ internal sealed class BalancerRunner(
         else
         {
             _installed = new Installed(name, balancer, servers, ruleset.Script, Nftables.Fingerprint(name));
-            if ((before?.Balancer.ListenText, before?.Balancer.Forward) != (balancer.ListenText, balancer.Forward))
-            {
-                _traffic = ClientTraffic.None;
-            }
-
+            ForgetFormerService(before?.Balancer, balancer);
             if (before is { Fingerprint: not null } && !isIntact)
             {
                 log(true, $"Restored the nftables table {name}, which another program had changed or removed.");
@@ -240,6 +256,29 @@ internal sealed class BalancerRunner(
         EndFlows(balancer, servers, before?.Servers ?? []);
         return before?.Table == name ? "" : Nftables.Delete(other => other.Name == table && other != name);
     }
+
+    // A tracked flow keeps the translation of its first packet. TCP connections may finish with it, unless direct
+    // routing takes their packets.
+    private void ForgetFormerService(Balancer? former, Balancer balancer)
+    {
+        var isChanged = former is null
+            ? _inheritedChains.Count > 0 && !_inheritedChains.Contains(Ruleset.MarkerOf(balancer.Forward))
+            : (former.ListenText, former.Forward) != (balancer.ListenText, balancer.Forward);
+        if (!isChanged)
+        {
+            return;
+        }
+
+        _traffic = ClientTraffic.None;
+        former ??= balancer;
+        if (former.IsUdp || balancer.Forward == Forwarding.Direct)
+        {
+            EndTranslatedFlows(former);
+        }
+    }
+
+    private void EndTranslatedFlows(Balancer balancer) =>
+        DeleteFlows(balancer, server => !server.Equals(balancer.Listen));
 
     private void EndFlows(Balancer balancer, List<ServerStatus> servers, List<ServerStatus> before)
     {
@@ -253,8 +292,12 @@ internal sealed class BalancerRunner(
         }
 
         // For UDP, this includes the flows of removed servers, and those that began while there were no rules.
-        if (NatConnections.Delete(balancer, server => balancer.IsUdp ? !kept.Contains(server) : ended.Contains(server))
-            is not 0 and var code)
+        DeleteFlows(balancer, server => balancer.IsUdp ? !kept.Contains(server) : ended.Contains(server));
+    }
+
+    private void DeleteFlows(Balancer balancer, Func<IPEndPoint, bool> matches)
+    {
+        if (NatConnections.Delete(balancer, matches) is not 0 and var code)
         {
             log(true, $"Cannot delete connection tracking entries ({Marshal.GetPInvokeErrorMessage(code)}). Existing connections may keep going to a backend server that was taken out of rotation.");
         }
@@ -273,7 +316,7 @@ internal sealed class BalancerRunner(
             log(
                 server.State is "failing" or "unreachable",
                 server.State == BalancerServerReport.In ? $"Backend server '{server.Name}' is in service and gets new connections."
-                    : $"Backend server '{server.Name}' is out of service: {server.Reason}.");
+                    : $"Backend server '{server.Name}' is {server.State}: {server.Reason}.");
         }
     }
 

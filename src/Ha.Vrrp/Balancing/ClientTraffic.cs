@@ -14,8 +14,7 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
     {
         var expectsReplies = counters.GetValueOrDefault(TrafficPath.AnyReplyCounter) > 0;
         return counters.Count == 0 ? this : new ClientTraffic(servers
-            .SelectMany(status => PathsOf(status)
-                .Where(path => expectsReplies || path != TrafficPath.ReplyOf(status.Server)))
+            .SelectMany(PathsOf).Where(path => expectsReplies || !path.NeedsReplies)
             .Distinct().Where(path => counters.ContainsKey(path.Entered) && counters.ContainsKey(path.Passed))
             .ToDictionary(path => path, path => DroppedConnections.After(
                 Paths.GetValueOrDefault(path), counters[path.Entered], counters[path.Passed], now)));
@@ -29,7 +28,8 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
         var (problems, reported) = (new List<string>(), new List<ServerStatus>());
         foreach (var status in servers)
         {
-            if (PathsOf(status).Find(path => Paths.GetValueOrDefault(path)?.IsConfirmed(now) == true) is { } broken)
+            if (PathsOf(status).Find(path => Paths.GetValueOrDefault(path)?.IsConfirmed(path, now) == true)
+                is { } broken)
             {
                 var (reason, problem) = Explain(balancer, status, broken);
                 problems.Add(problem);
@@ -49,7 +49,8 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
     private static List<TrafficPath> PathsOf(ServerStatus status) => status.State != ServerState.In ? [] :
     [
         TrafficPath.Arrival, .. status.IsLocal ? (TrafficPath[])[] : [TrafficPath.Departure],
-        TrafficPath.ConnectionTo(status.Server), TrafficPath.ReplyOf(status.Server),
+        TrafficPath.ConnectionTo(status.Server), TrafficPath.DeliveryTo(status.Server),
+        TrafficPath.ReplyOf(status.Server), TrafficPath.LaterReplyOf(status.Server),
     ];
 
     private static (string Reason, string Problem) Explain(Balancer balancer, ServerStatus status, TrafficPath path) =>
@@ -57,15 +58,15 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
         : path == TrafficPath.Departure ? (
             "the load balancer's host does not forward its traffic",
             "this host did not forward the last packets to the backend servers; accept them in the output chain of its firewall, for example with 'ct state untracked accept'")
-        : path == TrafficPath.ReplyOf(status.Server) ? (
+        : path.NeedsReplies ? (
             "its clients get no replies",
-            "the last new UDP requests to a backend server got no reply; check that the service runs there, and that this host's firewall accepts the replies" + ReturnRouteHint(balancer))
+            "the last UDP requests to a backend server got no reply; check that the service runs there, and that this host's firewall accepts the replies" + ReturnRouteHint(balancer))
         : (
             "its clients cannot connect through the load balancer",
             status.IsLocal ? LocalProblem(balancer) : RemoteProblem(balancer));
 
     private static string ArrivalProblem(Balancer balancer) =>
-        "the last new connections from clients arrived on this host, but did not reach the balancer's rules; check that its firewall does not drop them in a prerouting chain"
+        "the last new connections from clients arrived on this host, but did not reach the balancer's rules; check that its firewall does not drop them in a prerouting chain, for example with a reverse path filter"
         + (balancer.Forward == Forwarding.Direct ? ""
             : ". NAT needs connection tracking, so also check that no notrack rule matches them, and that the connection tracking table is not full");
 

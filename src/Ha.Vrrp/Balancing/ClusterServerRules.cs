@@ -14,7 +14,8 @@ internal static class ClusterServerRules
 
     /// <summary>Returns the servers, with the states that do not depend on health checks.</summary>
     /// <param name="previous">The previous result. A node keeps its state from there while its resource is being
-    /// probed, so that a restart of its daemon moves no traffic.</param>
+    /// probed, so that a restart of its daemon moves no traffic. It also does from a rename of that resource until
+    /// the balancer is reloaded, which maintenance mode can delay.</param>
     public static List<ServerStatus> Of(Cib cib, Balancer balancer, IReadOnlyList<ServerStatus> previous)
     {
         if (balancer.ServersOf.Length == 0)
@@ -88,13 +89,13 @@ internal static class ClusterServerRules
 
     // A node that resource-discovery excludes never gets a history for the resource, although it has one for others.
     private static bool IsNeverProbed(Cib cib, string node, List<string> parts) =>
-        cib.Status.Find(node)?.History is { IsEmpty: false } known
+        parts.Count > 0 && cib.Status.Find(node)?.History is { IsEmpty: false } known
         && !known.Any(history => parts.Contains(InstanceId.ResourceOf(history.ResourceId)))
         && cib.Configuration.Constraints.OfType<LocationConstraint>().Any(location =>
             location.ResourceDiscovery is "never" or "exclusive"
             && (location.Resource is not { } id || PartsOf(cib.Configuration, id).Intersect(parts).Any()));
 
-    // Returns null if the node has not been probed yet.
+    // Returns null if the node has not been probed yet, or the resource is no longer configured.
     private static (ServerState State, string Reason)? StateOn(
         Cib cib, string name, List<string> parts, string resource)
     {
@@ -104,7 +105,7 @@ internal static class ClusterServerRules
             return (ServerState.Offline, $"node {name} is offline, so the load balancer cannot use it as a backend server");
         }
 
-        var (isKnown, isStopping) = (true, false);
+        var (isKnown, isStopping) = (parts.Count > 0, false);
         foreach (var part in parts)
         {
             var entries = node.History.Where(history => InstanceId.ResourceOf(history.ResourceId) == part)
@@ -128,8 +129,7 @@ internal static class ClusterServerRules
             (isKnown, isStopping) = (isKnown && last is not null, isStopping || IsPending(OperationName.Stop));
         }
 
-        return parts.Count == 0 ? (ServerState.Stopped, $"the load balancer forwards to the nodes that run {resource} (setting 'servers-of'), but there is no resource with that name")
-            : isStopping ? (ServerState.Stopping, $"the cluster is stopping the load balancer's backend resource {resource} on {name}")
+        return isStopping ? (ServerState.Stopping, $"the cluster is stopping the load balancer's backend resource {resource} on {name}")
             : isKnown ? (ServerState.In, "") : null;
     }
 

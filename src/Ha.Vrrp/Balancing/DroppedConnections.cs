@@ -31,5 +31,6 @@ internal sealed record DroppedConnections(long Entered, long Passed, long InARow
     }
 
     /// <summary>True if enough attempts have stayed without a result for long enough.</summary>
-    public bool IsConfirmed(TimeSpan now) => now - SuspectedAt >= s_replyTime;
+    public bool IsConfirmed(TrafficPath path, TimeSpan now) =>
+        now - SuspectedAt >= s_replyTime && At - SuspectedAt >= path.Tolerance;
 }

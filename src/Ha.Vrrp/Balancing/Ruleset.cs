@@ -84,6 +84,7 @@ internal sealed class Ruleset
         }
 
         AddChoice();
+        Chain(MarkerOf(balancer.Forward));
         Script = $"add table {table}\nflush table {table}\n{string.Join('\n', _declarations.Concat(_rules))}\n";
     }
 
@@ -110,6 +111,9 @@ internal sealed class Ruleset
     /// <summary>Returns the name of the empty chain that exists while a server is in. The next process reads the
     /// servers' health from these names.</summary>
     public static string MarkerOf(Server server) => NameOf("in", server);
+
+    /// <summary>Returns the name of the empty chain from which the next process reads the forwarding method.</summary>
+    public static string MarkerOf(Forwarding forward) => $"method_{forward.ToString().ToLowerInvariant()}";
 
     /// <summary>Returns the name of a server's chain, set or counter.</summary>
     public static string NameOf(string kind, Server server) =>
@@ -245,7 +249,7 @@ internal sealed class Ruleset
         // An untracked packet skips the NAT chains, and fails the second match.
         Rule(First("prerouting"), $"{ToService} {Attempt} iif != lo fib daddr type local {Count(TrafficPath.Arrival.Entered)}");
         Rule(Last("prerouting"), $"{Attempt} {OriginallyOurs} ct direction original iif != lo {Count(TrafficPath.Arrival.Passed)}");
-        CountByServer("connected", TrafficPath.ConnectionTo);
+        CountByServer("connected", server => TrafficPath.ConnectionTo(server).Passed);
         if (!_balancer.IsUdp)
         {
             Rule(Last("postrouting"), $"{SynAck} {OriginallyOurs} oif != lo goto connected");
@@ -253,21 +257,26 @@ internal sealed class Ruleset
         }
 
         // A packet from this host has no input interface.
-        Rule(Last("postrouting"), $"{OriginallyOurs} ct state new iif != 0 goto connected");
-        Rule(Last("input"), $"{OriginallyOurs} ct state new iif != lo goto connected");
+        var request = $"{OriginallyOurs} ct direction original iif != lo iif != 0";
+        CountByServer("requested", server => TrafficPath.DeliveryTo(server).Entered);
+        Rule("delivered", "ct state new jump connected");
+        CountByServer("delivered", server => TrafficPath.DeliveryTo(server).Passed);
+        Rule(Last("prerouting"), $"{request} goto requested");
+        Rule(Last("postrouting"), $"{request} goto delivered");
+        Rule(Last("input"), $"{request} goto delivered");
         var reply = $"{OriginallyOurs} ct direction reply";
-        CountByServer("replied", TrafficPath.ReplyOf);
+        CountByServer("replied", server => TrafficPath.ReplyOf(server).Passed);
         Rule(Last("prerouting"), $"{reply} {Count(TrafficPath.AnyReplyCounter)}");
         Rule(Last("postrouting"), $"{reply} oif != lo {Count(TrafficPath.AnyReplyCounter)} goto replied");
     }
 
-    private void CountByServer(string chain, Func<Server, TrafficPath> pathOf)
+    private void CountByServer(string chain, Func<Server, string> counterOf)
     {
         Chain(chain);
         foreach (var server in _servers.Select(status => status.Server))
         {
             var match = $"meta l4proto {_balancer.Protocol} ct reply {Ip} saddr {server.Target!.Address} ct reply proto-src {server.Target.Port}";
-            Rule(chain, $"{match} {Count(pathOf(server).Passed)} accept");
+            Rule(chain, $"{match} {Count(counterOf(server))} return");
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
                 ? [.. BomText.Of(read!.Bytes).Split('\n')] : [];
         }
 
-        await StopRunners(id => balancers.All(balancer => balancer.Id != id));
+        var stopped = await StopRunners(id => balancers.All(balancer => balancer.Id != id));
         var tables = balancers.Select(balancer => TableName.Of(_prefix, balancer.Id)).ToList();
         _tables = [.. _tables.Union(tables)];
         var saved = Save([.. _drained.Intersect(balancers.SelectMany(
@@ -58,6 +58,9 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         // Last, so that a renamed balancer has rules at all times.
         var removed = Nftables.Delete(table => IsOurs(table) && !tables.Contains(table.Name));
         _tables = tables;
+        stopped.FindAll(runner => !balancers.Any(one =>
+                (one.ListenText, one.Forward) == (runner.Configured.ListenText, runner.Configured.Forward)))
+            .ForEach(runner => runner.EndUdpFlows());
         return [.. errors.Append(saved).Append(removed).Where(error => error.Length > 0)];
     });
 
@@ -70,11 +73,18 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
 
         await _control.DisposeAsync();
-        await StopRunners(_ => true);
-        if (!keepsRules && Nftables.Delete(IsOurs) is [_, ..] error)
+        var stopped = await StopRunners(_ => true);
+        if (keepsRules)
+        {
+            return;
+        }
+
+        if (Nftables.Delete(IsOurs) is [_, ..] error)
         {
             log.Write(LogLevel.ErrorLevel, "balancer", error);
         }
+
+        stopped.ForEach(runner => runner.EndUdpFlows());
     }
 
     /// <summary>Removes the rules left by a restart or a crash, unless another process runs this service.</summary>
@@ -124,13 +134,17 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         Strays = new StrayTables(table => IsOurs(table) && !_tables.Contains(table.Name), TimeProvider.System),
     });
 
-    private async Task StopRunners(Func<string, bool> matches)
+    private async Task<List<BalancerRunner>> StopRunners(Func<string, bool> matches)
     {
+        var stopped = new List<BalancerRunner>();
         foreach (var id in _runners.Keys.Where(matches).ToList())
         {
             _runners.Remove(id, out var runner);
             await runner!.DisposeAsync();
+            stopped.Add(runner);
         }
+
+        return stopped;
     }
 
     private async Task<string> Handle(VrrpRequest request)

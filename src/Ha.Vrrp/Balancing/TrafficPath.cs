@@ -14,6 +14,12 @@ internal sealed record TrafficPath(string Entered, string Passed)
     /// <summary>With direct routing, from the balancer's rules to the director's interface.</summary>
     public static TrafficPath Departure { get; } = new("assigned", "passed");
 
+    /// <summary>True if the path shows a fault only for a service that sends replies.</summary>
+    public bool NeedsReplies { get; init; }
+
+    /// <summary>How long packets must keep entering without a result.</summary>
+    public TimeSpan Tolerance { get; init; }
+
     /// <summary>Returns the path from the choice of a server to the last evidence of a new connection that the director
     /// sees. Only new connections count, so that open ones cannot hide a fault.</summary>
     /// <remarks>For TCP, the evidence is the SYN-ACK that leaves for the client. With direct routing, replies bypass
@@ -22,8 +28,18 @@ internal sealed record TrafficPath(string Entered, string Passed)
     public static TrafficPath ConnectionTo(Server server) =>
         new(Ruleset.NameOf("started", server), Ruleset.NameOf("connected", server));
 
-    /// <summary>With UDP and NAT, returns the path from a delivered request to the reply that leaves for the
+    /// <summary>With UDP and NAT, returns the path of all requests through the firewall. A client that keeps its port
+    /// never starts a new flow.</summary>
+    public static TrafficPath DeliveryTo(Server server) =>
+        new(Ruleset.NameOf("requested", server), Ruleset.NameOf("delivered", server));
+
+    /// <summary>With UDP and NAT, returns the path from a new flow's delivered request to the reply that leaves for the
     /// client.</summary>
     public static TrafficPath ReplyOf(Server server) =>
-        new(ConnectionTo(server).Passed, Ruleset.NameOf("replied", server));
+        new(ConnectionTo(server).Passed, Ruleset.NameOf("replied", server)) { NeedsReplies = true };
+
+    /// <summary>Returns the same for all flows. The receiver of a stream may only send a keepalive, as WireGuard does
+    /// every 10 s.</summary>
+    public static TrafficPath LaterReplyOf(Server server) =>
+        ReplyOf(server) with { Entered = DeliveryTo(server).Passed, Tolerance = TimeSpan.FromSeconds(15) };
 }

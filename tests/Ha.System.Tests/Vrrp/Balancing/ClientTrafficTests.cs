@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using static Ha.Tests.Vrrp.Balancing.TestLan;
 
 namespace Ha.Tests.Vrrp.Balancing;
@@ -249,6 +250,71 @@ public sealed class ClientTrafficTests : IDisposable
         Lan.Write(hosts[0], Router);
         await hosts[0].Run($"kill -HUP {services[0].Id}");
         await HasRules(hosts[0], hasException: false);
+    }
+
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData("udp dport 80 drop", "did not forward")]
+    [InlineData("udp sport 80 drop", ReplyProblem)]
+    public async Task The_loss_of_an_established_UDP_flow_is_reported(string rule, string problem)
+    {
+        var director = await CreateUdpHosts();
+        Lan.StartService(director, UdpBalancer("full-nat"));
+        await Lan.Shows(director, "web", "a=in");
+        using var flow = await Lan.Open(new IPEndPoint(AddressOf(Vip), 80), "full-nat", isUdp: true);
+        Assert.Equal("a", await flow.Server());
+        await director.Run($"nft 'add table inet f; add chain inet f c {{ type filter hook forward priority 0; }}; add rule inet f c {rule}'");
+        await Eventually.TrueAsync(async () =>
+        {
+            await flow.Send();
+            return (await Lan.Vrrp(director, "balancers")).Out.Contains(problem, StringComparison.Ordinal);
+        });
+        await director.Run("nft delete table inet f");
+        Assert.Equal("a", await flow.Server());
+        await Lan.Shows(director, "web", "a=in");
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_UDP_flow_follows_a_new_forwarding_method_and_the_removal_of_its_balancer()
+    {
+        // This keeps NAT active in the kernel.
+        const string Other = "\nbalancers.other { listen = \"10.66.0.100:81/udp\", servers.a.address = 10.66.0.21 }";
+        var (director, listen) = (await CreateUdpHosts(), new IPEndPoint(AddressOf(Vip), 80));
+        Lan.Serve(director, listen, isUdp: true);
+        var service = Lan.StartService(director, UdpBalancer("nat") + Other);
+        await Lan.Shows(director, "web", "a=in");
+        using var flow = await Lan.Open(listen, "nat", isUdp: true);
+        Assert.Equal("a 10.68.0.1 1", await flow.Ask());
+
+        // A request that is under way at the change can be lost, so each step first waits for the report.
+        async Task AssertAnswer(string report, string expected)
+        {
+            await Eventually.TrueAsync(
+                async () => Regex.IsMatch((await Lan.Vrrp(director, "balancers")).Out, report), report, () => Lan.Logs);
+            Assert.Equal(expected, await flow.Ask());
+        }
+
+        Lan.Write(director, UdpBalancer("full-nat") + Other);
+        await director.Run($"kill -HUP {service.Id}");
+        await AssertAnswer("web .* full-nat;", "a 10.66.0.2 1");
+
+        service.Kill(entireProcessTree: true);
+        await service.WaitForExitAsync();
+        service = Lan.StartService(director, UdpBalancer("nat") + Other);
+        await AssertAnswer("web .* nat;", "a 10.68.0.1 1");
+
+        Lan.Write(director, Other);
+        await director.Run($"kill -HUP {service.Id}");
+        await AssertAnswer("other .*\n  a .*\n$", "d 10.68.0.1 1");
+    }
+
+    private static string UdpBalancer(string forward) =>
+        $$"""balancers.web { listen = "10.66.0.100:80/udp", forward = {{forward}}, servers.a.address = 10.66.0.21 }""";
+
+    private async Task<TestHost> CreateUdpHosts()
+    {
+        await Lan.Create();
+        Lan.Serve(await Lan.Server("a", 21), new IPEndPoint(AddressOf(21), 80), isUdp: true);
+        return await Lan.Director("d", 2, hasStaticAddress: true);
     }
 
     private Task AttemptUntilReported(

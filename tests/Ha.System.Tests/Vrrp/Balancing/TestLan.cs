@@ -173,6 +173,8 @@ internal sealed class TestFlow(Socket socket) : IDisposable
         return _failure;
     }
 
+    public Task Send() => socket.SendAsync(new byte[1]);
+
     public async Task<string> Server() => (await Ask()).Split(' ')[0];
 
     public void Dispose() => socket.Dispose();

@@ -40,9 +40,7 @@ public sealed class ClusterServerTests : IResourceAgents
 
     public ClusterServerTests()
     {
-        var file = ClusterFileReader.ReadText(File, agents: BuiltInAgents.Catalog.Validation);
-        Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
-        _world.Apply(new CibChange.SetConfiguration(file.Configuration, File, null, ""));
+        Configure(File);
         Do("join n1 n2 n3");
     }
 
@@ -94,6 +92,30 @@ public sealed class ClusterServerTests : IResourceAgents
         AssertOrder(Do("settle"), "start web", "start vip");
         AssertOrder(Do("attribute n1 standby on", "settle"), "stop vip", "stop web");
         Assert.DoesNotContain("vip", Do("meta web target-role Stopped", "settle"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void At_a_failback_the_address_stops_only_after_the_rules_have_started_on_its_new_node()
+    {
+        Configure(File + "\nconstraints.location.there.score = INFINITY");
+        Do("attribute n1 standby on", "settle");
+        Assert.DoesNotContain("vip", Do("attribute n1 standby off", "begin", "begin"), StringComparison.Ordinal);
+        Assert.Contains("start vip n1", Do("settle"), StringComparison.Ordinal);
+
+        // Here the start of the rules waits for the address's stop.
+        Do("attribute n3 standby on", "attribute n1 standby on", "settle");
+        Assert.Contains(
+            "start vip n1", Do("attribute n1 standby off", "attribute n2 standby on", "settle"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Servers_keep_their_states_from_the_rename_of_their_clone_until_the_reload()
+    {
+        Do("attribute n3 standby on", "settle");
+        Assert.Equal("In In Stopped", States());
+        var running = BalancerParameters.Read(BalancerReport.Configured(_world.Cib.Configuration).Single()).Balancer!;
+        Configure(File.Replace("sites", "renamed", StringComparison.Ordinal));
+        Assert.Equal(_servers, ClusterServerRules.Of(_world.Cib, running, _servers));
     }
 
     [Fact]
@@ -193,7 +215,7 @@ public sealed class ClusterServerTests : IResourceAgents
     [Theory]
     [InlineData("in", "in", "HEALTHY", "")]
     [InlineData("in", "drained", "HEALTHY", "")]
-    [InlineData("in", "failing", "DEGRADED", "Backend server n3 is out of service in balancer web on n1: it is failing.")]
+    [InlineData("in", "failing", "DEGRADED", "Backend server n3 is failing in balancer web on n1: it is failing.")]
     [InlineData("drained", "stopped", "DOWN", "Balancer web on n1 has no backend server in service, and cannot serve new connections to 10.0.0.100:80/tcp. "
         + "The balancer on n2 has servers in service. Repair n1, or move the virtual IP with 'ha move RESOURCE --to n2'.")]
     public void Status_shows_the_director_s_servers(string first, string second, string state, string attention)
@@ -247,6 +269,13 @@ public sealed class ClusterServerTests : IResourceAgents
             return Task.FromResult(work.IsCompleted);
         });
         return time.GetElapsedTime(start);
+    }
+
+    private void Configure(string text)
+    {
+        var file = ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
+        Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
+        _world.Apply(new CibChange.SetConfiguration(file.Configuration, text, null, ""));
     }
 
     private BalancerStopDelay Delay(TimeProvider time, MemoryCluster cluster) => new(this, new AgentContext
