@@ -159,7 +159,8 @@ public sealed class ClientTrafficTests : IDisposable
         foreach (var (host, container) in ((TestHost, TestHost)[])[(director, first), (server, second)])
         {
             await host.Run($$"""
-                ip link add c0 up type veth peer name e0 netns {{container.Pid}}; ip addr add {{gateway}}{{prefix}} dev c0
+                ip link add c0 up type veth peer name e0 netns {{container.Pid}}
+                ip addr add {{gateway}}{{prefix}} dev c0
                 echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding
                 nft 'add table {{family}} c; add chain {{family}} c p { type nat hook prerouting priority -100; }'
                 nft 'add rule {{family}} c p fib daddr type local tcp dport 80 dnat to {{inside}}'
