@@ -99,7 +99,16 @@ public sealed class ClusterServerTests : IResourceAgents
     {
         Configure(File + "\nconstraints.location.there.score = INFINITY");
         Do("attribute n1 standby on", "settle");
-        Assert.DoesNotContain("vip", Do("attribute n1 standby off", "begin", "begin"), StringComparison.Ordinal);
+
+        // The second change causes a new plan while the starts are running.
+        Do("attribute n1 standby off", "begin", "attribute n3 rack b", "begin");
+        Assert.Equal(
+            ["start site", "start web"],
+            from history in _world.Cib.Status.Nodes.SelectMany(node => node.History)
+            from entry in history.Entries
+            where entry.Status == OperationStatus.Pending
+            orderby history.ResourceId
+            select $"{entry.Operation} {history.ResourceId}");
         Assert.Contains("start vip n1", Do("settle"), StringComparison.Ordinal);
 
         // Here the start of the rules waits for the address's stop.
