@@ -65,6 +65,9 @@ public sealed record Balancer
     /// <summary>True if the client's address alone selects the server.</summary>
     public bool IsSourceHashed { get; init; }
 
+    /// <summary>Whether a UDP service answers its clients; null to conclude that from its first reply.</summary>
+    public bool? ExpectsReplies { get; init; }
+
     /// <summary>The server that is used while no other is in; null for none.</summary>
     public IPEndPoint? Fallback { get; init; }
 

@@ -61,6 +61,7 @@ internal static class BalancerReader
             Check = scope.Object("check") is { } check ? CheckOf(check) : isUdp ? null : new ServerCheck(),
             Persistence = DurationInRange(scope, "persistence", TimeSpan.Zero, s_day) ?? TimeSpan.Zero,
             IsSourceHashed = scope.Boolean("source-hash") ?? false,
+            ExpectsReplies = scope.Boolean("expect-replies"),
             StopDelay = DurationInRange(scope, "stop-delay", TimeSpan.Zero, TimeSpan.FromSeconds(30)) ?? TimeSpan.FromSeconds(2),
             Origin = scope.At,
         };
@@ -141,6 +142,12 @@ internal static class BalancerReader
         if (balancer.Fallback is not null && balancer.Servers.Any(server => server.Name == Balancer.FallbackName))
         {
             Refuse(scope, "servers", $"{scope.Path} has a server named {Balancer.FallbackName}, but that name is reserved for the server in the balancer's setting 'fallback'", "rename that entry in 'servers'");
+        }
+
+        if (balancer is { ExpectsReplies: not null, Listen.Port: > 0 }
+            and ({ IsUdp: false } or { Forward: Forwarding.Direct }))
+        {
+            Refuse(scope, "expect-replies", $"{scope.Path} sets expect-replies, which applies only to a UDP service with NAT", "remove the setting");
         }
 
         if (balancer is { Forward: Forwarding.Direct, Listen.Port: > 0 } && balancer.Port != balancer.Listen.Port)

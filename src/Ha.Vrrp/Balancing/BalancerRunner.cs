@@ -167,7 +167,7 @@ internal sealed class BalancerRunner(
         if (problem.Length == 0 && isActive && _installed is not null)
         {
             var now = time.GetElapsedTime(_origin);
-            _traffic = _traffic.After(shown, Nftables.Counters(_installed.Table), now);
+            _traffic = _traffic.After(balancer, shown, Nftables.Counters(_installed.Table), now);
             (problem, shown) = _traffic.Report(balancer, shown, now);
         }
 

@@ -18,6 +18,7 @@ internal static class BalancerSchema
         Of("check", ValueKind.Object, "", "Health check of the backend servers; by default a TCP connection for a TCP service, and none for a UDP service"),
         Of("persistence", ValueKind.Duration, "0", "Keep sending a client to the same backend server for this long after its last new connection, up to 1d; 0 disables persistence"),
         Of("source-hash", ValueKind.Boolean, "false", "Select the server by a hash of the client's address, so that every load balancer host selects the same one"),
+        Of("expect-replies", ValueKind.Boolean, "", "With UDP and NAT, whether a server that does not reply to its clients is reported as failing (default: once any server has replied)"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
         Of("stop-delay", ValueKind.Duration, "2s",
             "If the backend servers are a cluster resource (setting 'servers-of'), the time between taking a node out of rotation and stopping that resource there, so that open requests can finish; up to 30s"),

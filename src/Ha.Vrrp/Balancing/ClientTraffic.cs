@@ -10,9 +10,10 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
     public static ClientTraffic None => new([]);
 
     /// <summary>Returns the state after a reading of the table's counters. A failed reading changes nothing.</summary>
-    public ClientTraffic After(List<ServerStatus> servers, Dictionary<string, long> counters, TimeSpan now)
+    public ClientTraffic After(
+        Balancer balancer, List<ServerStatus> servers, Dictionary<string, long> counters, TimeSpan now)
     {
-        var expectsReplies = counters.GetValueOrDefault(TrafficPath.AnyReplyCounter) > 0;
+        var expectsReplies = balancer.ExpectsReplies ?? counters.GetValueOrDefault(TrafficPath.AnyReplyCounter) > 0;
         return counters.Count == 0 ? this : new ClientTraffic(servers
             .SelectMany(PathsOf).Where(path => expectsReplies || !path.NeedsReplies)
             .Distinct().Where(path => counters.ContainsKey(path.Entered) && counters.ContainsKey(path.Passed))

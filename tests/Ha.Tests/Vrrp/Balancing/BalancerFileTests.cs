@@ -45,6 +45,7 @@ public sealed class BalancerFileTests
     [InlineData("check { http = \"/\", host = \"a\\r\\nX: y\" }", "HA2011", "host has the invalid value")]
     [InlineData("check { http = \"/\", status = [299-200] }", "HA2011", "status has the invalid value")]
     [InlineData("check.tls = true", "HA2180", "only to an HTTP check")]
+    [InlineData("expect-replies = true", "HA2180", "only to a UDP service with NAT")]
     [InlineData("check { http = \"/\", command = [/bin/true] }", "HA2180", "both http and command")]
     [InlineData("check.command = [true]", "HA2011", "absolute path")]
     [InlineData("check.interval = 1ms", "HA2011", "from 100ms")]

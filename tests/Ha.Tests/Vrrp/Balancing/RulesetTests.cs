@@ -81,15 +81,18 @@ public sealed class RulesetTests
     }
 
     [Theory]
-    [InlineData(0, "In")]
-    [InlineData(1, "Failing")]
-    public void Missing_UDP_replies_are_a_fault_only_if_the_service_has_ever_replied(int replies, string expected)
+    [InlineData("", 0, "In")]
+    [InlineData("", 1, "Failing")]
+    [InlineData("expect-replies = true", 0, "Failing")]
+    [InlineData("expect-replies = false", 1, "In")]
+    public void Missing_UDP_replies_are_a_fault_only_if_replies_are_expected(string more, int replies, string expected)
     {
-        var balancer = BalancerFileTests.Read("listen = \"192.0.2.100:514/udp\"");
+        var balancer = BalancerFileTests.Read($"listen = \"192.0.2.100:514/udp\"\n{more}");
         List<ServerStatus> servers = [new(balancer.Servers[0])];
         var path = TrafficPath.ReplyOf(balancer.Servers[0]);
         var traffic = Enumerable.Range(0, 10).Aggregate(ClientTraffic.None, (before, second) => before.After(
-            servers, new() { [path.Entered] = second, [path.Passed] = 0, [TrafficPath.AnyReplyCounter] = replies },
+            balancer, servers,
+            new() { [path.Entered] = second, [path.Passed] = 0, [TrafficPath.AnyReplyCounter] = replies },
             TimeSpan.FromSeconds(second)));
         Assert.Equal(expected, $"{traffic.Report(balancer, servers, TimeSpan.FromSeconds(10)).Servers[0].State}");
     }
