@@ -55,6 +55,9 @@ internal sealed class BalancerRunner(
     /// <summary>Called after each update of <see cref="Report"/>.</summary>
     public Action Updated { get; init; } = static () => { };
 
+    /// <summary>Returns whether an address is announced by BGP.</summary>
+    public Func<IPAddress, bool> IsRouted { get; init; } = static _ => false;
+
     /// <summary>Finds the tables of removed balancers.</summary>
     public required StrayTables Strays { get; init; }
 
@@ -163,7 +166,7 @@ internal sealed class BalancerRunner(
 
         // After an error, the report shows the servers of the rules that are still in effect.
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
-        var (isActive, problem) = DirectorHost.Inspect(balancer, shown);
+        var (isActive, problem) = DirectorHost.Inspect(balancer, shown, IsRouted(balancer.Listen.Address));
         if (problem.Length == 0 && isActive && _installed is not null)
         {
             var now = time.GetElapsedTime(_origin);

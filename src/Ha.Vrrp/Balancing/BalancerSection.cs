@@ -79,6 +79,11 @@ internal static class BalancerSection
         .Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
         .Where(one => Holds(configuration.WithTemplate(one), address));
 
+    /// <summary>Returns whether a resource announces an address by BGP.</summary>
+    public static bool IsRouted(Configuration configuration, IPAddress address) => HoldersOf(configuration, address)
+        .Any(one => "bgp".Equals(
+            configuration.WithTemplate(one).Parameters.EffectiveValue("announce"), StringComparison.OrdinalIgnoreCase));
+
     private static void CheckNodeAddresses(Configuration configuration, DiagnosticList diagnostics)
     {
         foreach (var node in configuration.Nodes)

@@ -23,6 +23,7 @@ internal sealed class ClusterBalancer : IAsyncDisposable
             table, context.Facts.Self, ServersOf, context.Time, (_, text) => context.Log($"{id}: {text}"))
         {
             Updated = () => _updates.Writer.TryWrite(true),
+            IsRouted = address => BalancerSection.IsRouted(context.Committed().Configuration, address),
             Strays = new StrayTables(isStray, context.Time),
         };
         _loops = Task.WhenAll(Task.Run(Follow), Task.Run(() => Publish(BalancerReport.AttributeOf(id))));

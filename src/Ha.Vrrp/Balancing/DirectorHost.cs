@@ -8,6 +8,7 @@ namespace Ha.Vrrp.Balancing;
 internal static class DirectorHost
 {
     private const int LoopbackIndex = 1;
+    private const string FrrSocket = "/run/frr/bgpd.vty";
     private const int GetRoute = 26;
     private const int RouteBytes = NetlinkMessage.HeaderBytes + 12;
     private const int DestinationAttribute = 1;
@@ -38,19 +39,23 @@ internal static class DirectorHost
     }
 
     /// <summary>Returns whether this host is the balancer's director, and what keeps it from serving.</summary>
-    public static (bool IsActive, string Problem) Inspect(Balancer balancer, IReadOnlyList<ServerStatus> servers)
+    public static (bool IsActive, string Problem) Inspect(
+        Balancer balancer, IReadOnlyList<ServerStatus> servers, bool isRouted)
     {
-        var devices = Netlink.List(out var error).Where(one => one.Address.Equals(balancer.Listen.Address))
-            .Select(one => one.Device).ToList();
-        var used = servers.Where(status => status.State == ServerState.In).ToList();
-        var problem = "";
-        if (balancer.Forward == Forwarding.Direct && error == 0 && devices.Count == 0
-            && used.Exists(status => status.IsLocal && !IPAddress.IsLoopback(status.Server.Target!.Address)))
-        {
-            problem = "this host is also one of the balancer's backend servers, and with direct routing a backend server needs the virtual IP even while another host holds it; "
-                + $"add {balancer.Listen.Address} to this host's loopback interface (lo)";
-        }
+        var address = balancer.Listen.Address;
+        var devices = Netlink.List(out _).Where(one => one.Address.Equals(address)).Select(one => one.Device).ToList();
+        var isServer = balancer.Forward == Forwarding.Direct && servers.Any(status =>
+            status is { State: ServerState.In, IsLocal: true } && !IPAddress.IsLoopback(status.Server.Target!.Address));
+        var addRoute = $"run 'ip route add local {address} dev lo metric 1' at every boot";
 
+        // FRR keeps one connected route for a prefix, and confuses the one on lo with the one on ha0.
+        var problem = isRouted && devices.Contains(LoopbackIndex) && File.Exists(FrrSocket)
+            ? $"{address} is on the loopback interface (lo), so FRR may not advertise it while it runs here, and may advertise it after it has stopped; "
+                + $"remove it from lo, restart FRR, and for direct routing {addRoute} instead"
+            : isServer && devices.Count == 0 && RouteTo(address) is not (null or ServerRoute.Local)
+            ? "this host is also one of the balancer's backend servers, and with direct routing a backend server needs the virtual IP even while another host holds it; "
+                + (isRouted ? addRoute : $"add {address} to this host's loopback interface (lo)")
+            : "";
         return (devices.Exists(device => device != LoopbackIndex), problem);
     }
 

@@ -308,6 +308,29 @@ public sealed class ClientTrafficTests : IDisposable
         await AssertAnswer("other .*\n  a .*\n$", "d 10.68.0.1 1");
     }
 
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_local_route_can_replace_the_address_on_lo()
+    {
+        await Lan.Create();
+        TestHost[] hosts = [await Lan.Director("d", 2, hasStaticAddress: true), await Lan.Server("a", 21)];
+        Lan.Serve(hosts[1], new IPEndPoint(IPAddress.Any, 80));
+        await hosts[1].Run("ip addr del 10.66.0.100/32 dev lo");
+        foreach (var host in hosts)
+        {
+            Lan.StartService(host, """
+                balancers.web { listen = "10.66.0.100:80", forward = direct, check.enabled = false, servers.a.address = 10.66.0.21 }
+                """);
+            await Lan.Shows(host, "web", "a=in");
+        }
+
+        async Task<bool> IsReported() =>
+            (await Lan.Vrrp(hosts[1], "balancers")).Out.Contains("needs the virtual IP", StringComparison.Ordinal);
+        Assert.True(await IsReported());
+        await hosts[1].Run("ip route add local 10.66.0.100 dev lo metric 1");
+        await Eventually.TrueAsync(async () => !await IsReported());
+        Assert.Equal(["a"], await Lan.Sample(1, new IPEndPoint(AddressOf(Vip), 80), "direct"));
+    }
+
     private static string UdpBalancer(string forward) =>
         $$"""balancers.web { listen = "10.66.0.100:80/udp", forward = {{forward}}, servers.a.address = 10.66.0.21 }""";
 

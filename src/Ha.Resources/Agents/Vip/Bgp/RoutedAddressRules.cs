@@ -66,5 +66,6 @@ public static class RoutedAddressRules
 
     internal static string WhyUnadvertised(BgpState state, IPAddress address) =>
         $"{address} is not advertised, because " + (state.Problem(address.AddressFamily) is { Length: > 0 } problem
-            ? problem : $"{state.Daemon} does not export the route for this address to any BGP peer; configure {state.Daemon} as in /usr/share/doc/ha/docs/routed-addresses.md");
+            ? problem : $"{state.Daemon} does not export the route for this address to any BGP peer; configure {state.Daemon} as in /usr/share/doc/ha/docs/routed-addresses.md"
+                + (state.Daemon == "FRR" ? ", and check that the address is not on lo" : ""));
 }
