@@ -33,6 +33,7 @@ internal sealed class BalancerRunner(
     private readonly long _origin = time.GetTimestamp();
     private Balancer? _balancer;
     private HashSet<string> _inheritedChains = [];
+    private Dictionary<IPEndPoint, ServerHealth?> _handedOver = [];
     private Task? _loop;
     private Installed? _installed;
     private ClientTraffic _traffic = ClientTraffic.None;
@@ -64,6 +65,10 @@ internal sealed class BalancerRunner(
     /// <summary>Requests an update soon, because the result of <c>serversOf</c> may have changed.</summary>
     public void Wake() => _wakes.Writer.TryWrite(true);
 
+    /// <summary>Takes over the servers' health from the disposed runner of the same service under its former
+    /// name, so that no server is out until its first check.</summary>
+    public void InheritHealth(BalancerRunner former) => _handedOver = former._handedOver;
+
     /// <summary>Starts the balancer or changes its settings, and returns when the rules are installed.</summary>
     /// <param name="balancer">The settings.</param>
     /// <param name="startLimit">How long slow first checks may take while no server has passed one.</param>
@@ -80,6 +85,7 @@ internal sealed class BalancerRunner(
 
             (_balancer, _failures) = (balancer, 0);
             await UpdateWatches(balancer, [.. serversOf(balancer)]);
+            _handedOver = [];
             await AwaitFirstChecks(s_firstChecks);
             if (startLimit > s_firstChecks && !_watches.Values.Any(watch => watch.Health is { IsGood: true }))
             {
@@ -131,6 +137,7 @@ internal sealed class BalancerRunner(
         await _end.CancelAsync();
         await (_loop ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _gate.WaitAsync();
+        _handedOver = _watches.ToDictionary(pair => pair.Key, pair => pair.Value.Health);
         await UpdateWatches(_balancer, []);
         _gate.Release();
     }
@@ -212,7 +219,7 @@ internal sealed class BalancerRunner(
 
         foreach (var (target, server) in wanted.Where(pair => !_watches.ContainsKey(pair.Key)))
         {
-            _watches[target] = Watch(balancer!, server, null);
+            _watches[target] = Watch(balancer!, server, _handedOver.GetValueOrDefault(target));
         }
     }
 

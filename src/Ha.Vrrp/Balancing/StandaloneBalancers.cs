@@ -48,6 +48,14 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         }
 
         var stopped = await StopRunners(id => balancers.All(balancer => balancer.Id != id));
+        foreach (var balancer in balancers)
+        {
+            if (stopped.Find(runner => runner.Configured.ListenText == balancer.ListenText) is { } former)
+            {
+                RunnerOf(balancer.Id).InheritHealth(former);
+            }
+        }
+
         var tables = balancers.Select(balancer => TableName.Of(_prefix, balancer.Id)).ToList();
         _tables = [.. _tables.Union(tables)];
         var saved = Save([.. _drained.Intersect(balancers.SelectMany(

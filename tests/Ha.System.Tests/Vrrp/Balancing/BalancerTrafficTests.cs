@@ -332,6 +332,25 @@ public sealed class BalancerTrafficTests : IDisposable
         await Logs(director, "Check 'site' is failing: GET / returned status 500");
     }
 
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_renamed_balancer_keeps_its_servers_while_their_first_checks_run()
+    {
+        var (director, servers) = await CreateHosts();
+        Lan.Serve(servers[0], new IPEndPoint(IPAddress.Any, 80));
+        static string Config(string name, int seconds) => $$"""
+            balancers.{{name}} {
+              listen = "10.66.0.100:80", servers.a.address = 10.66.0.21
+              check { command = [/bin/sleep, "{{seconds}}"], user = root, timeout = 1m }
+            }
+            """;
+        var service = Lan.StartService(director, Config("old", 0));
+        await Lan.Shows(director, "old", "a=in");
+        Lan.Write(director, Config("new", 100));
+        await director.Run($"kill -HUP {service.Id}");
+        await Lan.Shows(director, "new", "a=in");
+        Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
+    }
+
     private static Task Logs(TestHost host, string text) =>
         Eventually.TrueAsync(
             () => Task.FromResult(host.Log.Contains(text, StringComparison.Ordinal)), text, () => host.Log);
