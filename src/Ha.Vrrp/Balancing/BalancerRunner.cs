@@ -37,6 +37,7 @@ internal sealed class BalancerRunner(
     private Task? _loop;
     private Installed? _installed;
     private ClientTraffic _traffic = ClientTraffic.None;
+    private long _untranslated;
     private long _failedAt;
     private int _failures;
     private string _error = "";
@@ -177,7 +178,9 @@ internal sealed class BalancerRunner(
         if (problem.Length == 0 && isActive && _installed is not null)
         {
             var now = time.GetElapsedTime(_origin);
-            _traffic = _traffic.After(balancer, shown, Nftables.Counters(_installed.Table), now);
+            var counters = Nftables.Counters(_installed.Table);
+            EndUntranslatedFlows(_installed.Balancer, counters);
+            _traffic = _traffic.After(balancer, shown, counters, now);
             (problem, shown) = _traffic.Report(balancer, shown, now);
         }
 
@@ -284,6 +287,16 @@ internal sealed class BalancerRunner(
         if (former.IsUdp || balancer.Forward == Forwarding.Direct)
         {
             EndTranslatedFlows(former);
+        }
+    }
+
+    // The next packet of each flow is then balanced.
+    private void EndUntranslatedFlows(Balancer balancer, Dictionary<string, long> counters)
+    {
+        if (counters.TryGetValue(Ruleset.UntranslatedCounter, out var count) && count != _untranslated)
+        {
+            _untranslated = count;
+            DeleteFlows(balancer, balancer.Listen.Equals);
         }
     }
 

@@ -40,8 +40,7 @@ internal static class NatConnections
         var original = NetlinkMessage.Find(entry, OriginalTuple);
         if (NetlinkMessage.Find(NetlinkMessage.Find(original, Ports), ProtocolNumber) is not [var protocol]
             || protocol != (balancer.IsUdp ? 17 : 6)
-            || !balancer.Listen.Equals(EndpointOf(original, balancer.IsIpv6, isSource: false))
-            || EndpointOf(NetlinkMessage.Find(entry, ReplyTuple), balancer.IsIpv6, isSource: true) is not { } server
+            || ServerOf(original, NetlinkMessage.Find(entry, ReplyTuple), balancer) is not { } server
             || !matches(server))
         {
             return null;
@@ -51,6 +50,13 @@ internal static class NatConnections
         var tuple = NetlinkMessage.Attribute(OriginalTuple | NetlinkMessage.Nested, original);
         return zone.IsEmpty ? tuple : [.. tuple, .. NetlinkMessage.Attribute(Zone, zone)];
     }
+
+    // The server of an untranslated flow is the listen address. If a local service sent the first tracked packet, the
+    // entry has the opposite direction.
+    private static IPEndPoint? ServerOf(ReadOnlySpan<byte> original, ReadOnlySpan<byte> reply, Balancer balancer) =>
+        balancer.Listen.Equals(EndpointOf(original, balancer.IsIpv6, isSource: false))
+            ? EndpointOf(reply, balancer.IsIpv6, isSource: true)
+            : balancer.Listen.Equals(EndpointOf(original, balancer.IsIpv6, isSource: true)) ? balancer.Listen : null;
 
     private static IPEndPoint? EndpointOf(ReadOnlySpan<byte> tuple, bool isIpv6, bool isSource)
     {

@@ -42,6 +42,10 @@ internal sealed class Ruleset
     /// ones are still balanced.</summary>
     public const int SetSize = 131_072;
 
+    /// <summary>The counter of the packets of UDP flows that NAT does not translate, because they started while this
+    /// host lacked the address.</summary>
+    public const string UntranslatedCounter = "untranslated";
+
     // Enough for a server to route the packet on to a container, also inside a virtual machine.
     private const int ForwardedTtl = 4;
 
@@ -261,6 +265,7 @@ internal sealed class Ruleset
         CountByServer("requested", server => TrafficPath.DeliveryTo(server).Entered);
         Rule("delivered", "ct state new jump connected");
         CountByServer("delivered", server => TrafficPath.DeliveryTo(server).Passed);
+        Rule(First("input"), $"{ToService} ct state new,established {Count(UntranslatedCounter)}");
         Rule(Last("prerouting"), $"{request} goto requested");
         Rule(Last("postrouting"), $"{request} goto delivered");
         Rule(Last("input"), $"{request} goto delivered");

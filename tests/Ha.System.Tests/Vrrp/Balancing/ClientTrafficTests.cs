@@ -331,6 +331,29 @@ public sealed class ClientTrafficTests : IDisposable
         Assert.Equal(["a"], await Lan.Sample(1, new IPEndPoint(AddressOf(Vip), 80), "direct"));
     }
 
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_UDP_flow_that_started_without_the_address_is_balanced_after_its_return()
+    {
+        var (director, listen) = (await CreateUdpHosts(), new IPEndPoint(AddressOf(Vip), 80));
+        Lan.Serve(director, listen, isUdp: true);
+        Lan.StartService(director, UdpBalancer("full-nat"));
+        await Lan.Shows(director, "web", "a=in");
+
+        // The director routes the first request on to another host, whose firewall drops it.
+        var other = await Lan.Server("b", 22);
+        await other.Run("nft 'add table ip f; add chain ip f c { type filter hook input priority 0; }; add rule ip f c udp dport 80 counter drop'");
+        await Lan.Client.Run("echo 0 | tee /proc/sys/net/ipv4/conf/*/accept_redirects; ip route add 10.66.0.100 via 10.66.0.2");
+        await director.Run("ip addr del 10.66.0.100/32 dev e0; ip route add 10.66.0.100 via 10.66.0.22");
+        using var flow = await Lan.Open(listen, "direct", isUdp: true);
+        await flow.Send();
+        await Eventually.TrueAsync(
+            async () => (await other.Run("nft list ruleset")).Contains("packets 1 ", StringComparison.Ordinal));
+
+        await director.Run("ip addr add 10.66.0.100/32 dev e0");
+        Assert.Equal("d", await flow.Server());
+        await Eventually.EqualAsync("a", flow.Server, () => Lan.Logs);
+    }
+
     private static string UdpBalancer(string forward) =>
         $$"""balancers.web { listen = "10.66.0.100:80/udp", forward = {{forward}}, servers.a.address = 10.66.0.21 }""";
 
