@@ -37,7 +37,7 @@ public static class AddressChecks
     public static string? WhyNotNodeAddress(Configuration configuration, IEnumerable<IPAddress> addresses) => (
         from primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Select(configuration.WithTemplate)
-        from address in VirtualAddressesOf(primitive).Intersect(addresses)
+        from address in VirtualAddresses.Of(primitive).Intersect(addresses)
         select $"{address} is the virtual IP of the resource {primitive.Id}, so the node would lose this address when that resource moves. Use the host's own address.")
         .FirstOrDefault();
 
@@ -50,7 +50,7 @@ public static class AddressChecks
         from dependent in configuration.Resources.SelectMany(ResourceTree.Of)
         where dependent.Id == colocation.Resource
         from part in ResourceTree.Of(dependent).OfType<Primitive>()
-        from address in VirtualAddressesOf(configuration.WithTemplate(part))
+        from address in VirtualAddresses.Of(configuration.WithTemplate(part))
         select address;
 
     // A link-local address may repeat on other links, and one that a rule selects at another site.
@@ -60,27 +60,15 @@ public static class AddressChecks
         foreach (var primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Select(configuration.WithTemplate).Where(one => one.Parameters.All(set => set.Rule is null)))
         {
-            foreach (var address in VirtualAddressesOf(primitive).Distinct()
+            foreach (var address in VirtualAddresses.Of(primitive).Distinct()
                 .Where(one => !one.IsIPv6LinkLocal && !owners.TryAdd(one, primitive.Id)))
             {
                 diagnostics.Warning(
                     "HA2215", new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column),
-                    $"'{primitive.Id}' and '{owners[address]}' both have the address {address}, so it could be on two nodes at once",
-                    "give each resource its own address");
+                    $"'{primitive.Id}' and '{owners[address]}' both have the address {address}, so it could be on two nodes at once, and a stop of either resource could fail and get its node fenced",
+                    "give each resource its own address; to replace a resource, remove it in the same change that adds the new one");
             }
         }
-    }
-
-    private static IEnumerable<IPAddress> VirtualAddressesOf(Primitive primitive)
-    {
-        var name = primitive.Agent switch
-        {
-            { Class: "ha", Type: "vip" } => "ip",
-            { Class: "ha", Type: "virtual-router" } => "addresses",
-            var agent => s_parameters.GetValueOrDefault(agent?.ToString() ?? ""),
-        };
-        return primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Name == name)
-            .SelectMany(pair => AddressesIn(pair.Value ?? ""));
     }
 
     private static void Check(
@@ -103,7 +91,7 @@ public static class AddressChecks
             var name = parameters.GetValueOrDefault(primitive.Agent?.ToString() ?? "");
             foreach (var pair in primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Name == name))
             {
-                foreach (var address in AddressesIn(pair.Value ?? "").Where(owners.ContainsKey))
+                foreach (var address in VirtualAddresses.In(pair.Value ?? "").Where(owners.ContainsKey))
                 {
                     diagnostics.Error(
                         "HA2154", new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column),
@@ -113,10 +101,4 @@ public static class AddressChecks
             }
         }
     }
-
-    // Accepts "192.0.2.1", "192.0.2.1/24", or a comma-separated list of entries like "192.0.2.1/24 dev eth1".
-    private static IEnumerable<IPAddress> AddressesIn(string text) => text.Split(',')
-        .Select(part => part.Trim().Split('/', ' ')[0])
-        .Select(part => IPAddress.TryParse(part, out var address) ? address : null)
-        .OfType<IPAddress>();
 }

@@ -41,7 +41,7 @@ internal static class DirectorPlacement
             select constraint;
     }
 
-    // A balancer that is equally unready on all nodes must not keep the address from following the others.
+    // A balancer that is in the same state on all nodes, and not ready, is ignored. The address follows the others.
     private static List<Director> DirectorsOf(Cib cib, Resource top, List<string> balancers)
     {
         static Activity ActivityOf(NodeState node, string id) =>

@@ -1,3 +1,5 @@
+using System.Net;
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
@@ -27,7 +29,7 @@ internal static class HandoverOrders
             where released.Count > 0
             from start in actions[Tasks.Start]
             where Takes(run, start.Resource!, start.Node!, stop.Resource!, released)
-            select (Start: start, Stop: stop)).ToList();
+            select (Start: start, Stop: stop)).Concat(OfRemovedAddresses(run, actions)).ToList();
         if (handovers.Count == 0)
         {
             return synapses;
@@ -50,6 +52,20 @@ internal static class HandoverOrders
         && Released(run, old, node) is { Count: > 0 } released && Takes(run, added, node, old, released)
         && !RenamedResources.HasRun(run, added);
 
+    // A removed resource keeps its last parameters, so Released is empty for it.
+    private static IEnumerable<(PolicyAction Start, PolicyAction Stop)> OfRemovedAddresses(
+        PolicyRun run, ILookup<string, PolicyAction> actions)
+    {
+        IEnumerable<(IPAddress Address, PolicyAction Action)> AddressesOf(PolicyAction action) => VirtualAddresses
+            .Of(action.Resource!.Agent, Parameters.Of(run, action.Resource, action.Node!))
+            .Select(address => (address, action));
+        return (
+            from stop in actions[Tasks.Stop].Where(stop => stop.Resource is { IsRemoved: true, Parent: null })
+                .SelectMany(AddressesOf)
+            join start in actions[Tasks.Start].SelectMany(AddressesOf) on stop.Address equals start.Address
+            select (start.Action, stop.Action)).Distinct();
+    }
+
     // Returns the parameters that the resource runs with on the node, and that its configuration no longer has.
     private static List<KeyValuePair<string, string>> Released(
         PolicyRun run, PolicyResource resource, PolicyNode node) =>
@@ -60,8 +76,9 @@ internal static class HandoverOrders
     private static bool Takes(
         PolicyRun run, PolicyResource taker, PolicyNode node, PolicyResource giver,
         List<KeyValuePair<string, string>> released) =>
-        taker.Source.Id != giver.Source.Id && Parameters.Of(run, taker, node)
-            .Any(taken => released.Exists(one => IsSameThing(one, taken, taker.Agent == giver.Agent)));
+        taker.Source.Id != giver.Source.Id && Parameters.Of(run, taker, node) is var values
+        && (values.Any(taken => released.Exists(one => IsSameThing(one, taken, taker.Agent == giver.Agent)))
+            || VirtualAddresses.Of(taker.Agent, values).Intersect(VirtualAddresses.Of(giver.Agent, released)).Any());
 
     // Different agents have different names for a path or an address.
     private static bool IsSameThing(

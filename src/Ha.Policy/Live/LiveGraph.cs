@@ -108,7 +108,8 @@ internal static class LiveGraph
         // Shutdown becomes a pseudo-action: a node that is shutting down leaves by itself once its resources have
         // stopped.
         if (action.IsPseudo || action.Resource is not { } resource || action.Node is not { } node
-            || action.Is(Tasks.Shutdown) || IsNeedlessDemotion(action, resource, status, node.Name))
+            || action.Is(Tasks.Shutdown) || IsNeedlessDemotion(action, resource, status, node.Name)
+            || IsDemotionOfFormerRouter(action, resource, node))
         {
             return new GraphAction { Id = number, Kind = ActionKind.Pseudo, Task = action.Task, Key = action.Key };
         }
@@ -145,6 +146,13 @@ internal static class LiveGraph
         && ActivityChecks.Of(own) == Activity.Started
         && !own.Entries.Any(
             entry => entry is { Interval.Ticks: > 0, ExitCode: OcfExit.RunningPromoted or OcfExit.FailedPromoted });
+
+    // Another node would win the VRRP election, and the next plan would demote that one. A stop releases the addresses.
+    private static bool IsDemotionOfFormerRouter(PolicyAction action, PolicyResource resource, PolicyNode node) =>
+        action.Is(Tasks.Demote)
+        && StartedWith.HistoryOf(resource, node)?.Agent is { Class: "ha", Type: "virtual-router" } agent
+        && (resource is { IsRemoved: true, Parent: null }
+            || (resource.Agent != agent && resource.Top().Kind != ResourceKind.Clone));
 
     private static GraphAction WithSettings(
         PolicyRun run, PolicyAction action, PolicyResource resource, PolicyNode node, GraphAction known,
