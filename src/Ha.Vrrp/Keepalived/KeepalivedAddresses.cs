@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip;
 
 namespace Ha.Vrrp.Keepalived;
@@ -76,6 +77,13 @@ internal sealed class KeepalivedAddresses(KeepalivedFile file, List<string> devi
                     file.LoseAt(line, $"the option '{option}{value}' of the virtual IP {line.Name} is not supported and was skipped");
                     break;
             }
+        }
+
+        if (isPreferred && VirtualAddresses.In(line.Name).Any(file.DirectAddresses.Contains))
+        {
+            isPreferred = false;
+            file.NoteAt(line, $"the virtual IP {line.Name} was imported as a deprecated IPv6 address (preferred_lft 0), so the kernel avoids it as a source address. "
+                + "With direct routing, the real servers have this address too, and could not answer health checks that come from it");
         }
 
         if (isPreferred && isSourceUnset)

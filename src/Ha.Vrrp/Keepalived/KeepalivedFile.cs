@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 
@@ -66,6 +67,9 @@ internal sealed class KeepalivedFile(
     public List<KeepalivedGroup> Groups { get; } = [];
 
     public List<(string Name, KeepalivedStatement Source, HoconObject Value)> Balancers { get; } = [];
+
+    /// <summary>The addresses of all virtual servers with direct routing, converted or not.</summary>
+    public HashSet<IPAddress> DirectAddresses => field ??= KeepalivedVirtualServer.DirectAddresses(statements);
 
     /// <summary>Returns the virtual_server_group with a name; null if there is none.</summary>
     public KeepalivedStatement? VirtualServerGroup(string name) =>

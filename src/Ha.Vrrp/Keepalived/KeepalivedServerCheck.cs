@@ -58,7 +58,7 @@ internal static class KeepalivedServerCheck
         {
             file.NoteOnce(
                 service,
-                $"{service.Value} may take out a failed real_server sooner or later than with keepalived, because ha retries a failed check at the normal check interval (delay_loop), not after delay_before_retry. "
+                $"{TitleOf(service)} may take out a failed real_server sooner or later than with keepalived, because ha retries a failed check at the normal check interval (delay_loop), not after delay_before_retry. "
                 + "To change that time, adjust 'interval' and 'fall' in each server's check in the generated file");
         }
 

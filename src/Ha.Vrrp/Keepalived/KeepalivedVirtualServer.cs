@@ -39,7 +39,7 @@ internal static class KeepalivedVirtualServer
         var services = ServicesOf(file, block);
         if (protocol is null && services.Count > 0)
         {
-            file.Note(block, $"{block.Value} sets no protocol, so it balances UDP, as in keepalived 2.2; if the service uses TCP, add 'protocol TCP' and import the file again");
+            file.Note(block, $"{TitleOf(block)} sets no protocol, so it balances UDP, as in keepalived 2.2; if the service uses TCP, add 'protocol TCP' and import the file again");
         }
 
         if (services.Count > 0 && file.Balancers.Count == 0)
@@ -69,9 +69,23 @@ internal static class KeepalivedVirtualServer
         }
     }
 
+    /// <summary>Returns the addresses of the virtual servers with direct routing. It reports nothing.</summary>
+    public static HashSet<IPAddress> DirectAddresses(IReadOnlyList<KeepalivedStatement> statements)
+    {
+        var scratch = new KeepalivedFile("", [], statements, hasDefaultUser: false);
+        return
+        [
+            .. statements.Where(one => one.Name == "virtual_server" && MethodOf(one)?.Value.ToUpperInvariant() is "DR")
+                .SelectMany(block => ServicesOf(scratch, block)).Select(listen => listen.Address),
+        ];
+    }
+
     /// <summary>Returns the last statement of a block that has one of the names; null if there is none.</summary>
     public static KeepalivedStatement? Last(KeepalivedStatement block, params string[] names) =>
         block.Block?.LastOrDefault(statement => names.Contains(statement.Name));
+
+    /// <summary>Returns the address and port, or the group, that identify a virtual_server in messages.</summary>
+    public static string TitleOf(KeepalivedStatement block) => string.Join(' ', block.Words.Skip(1));
 
     /// <summary>Reports a statement that has no counterpart, unless it has no effect.</summary>
     public static void Drop(KeepalivedFile file, KeepalivedStatement statement)
@@ -87,7 +101,7 @@ internal static class KeepalivedVirtualServer
     }
 
     private static void Skip(KeepalivedFile file, KeepalivedStatement block, string why) => file.Lose(
-        block, $"{string.Join(' ', block.Words.Skip(1))} was skipped, because {why}; change this virtual_server, or let keepalived continue to manage it with 'keepalived -C' (load balancing only, no VRRP)");
+        block, $"{TitleOf(block)} was skipped, because {why}; change this virtual_server, or let keepalived continue to manage it with 'keepalived -C' (load balancing only, no VRRP)");
 
     private static string NameOf(IPEndPoint target) =>
         $"{target.Address.ToString().Replace('.', '-').Replace(':', '-')}-{target.Port}";
@@ -203,7 +217,7 @@ internal static class KeepalivedVirtualServer
                 file.Note(scheduler, $"{other} was replaced by {spreading}");
                 break;
             default:
-                file.Note(block, $"{block.Value} sets no lb_algo (lvs_sched), so ha uses its own default, and distributes connections by {spreading}");
+                file.Note(block, $"{TitleOf(block)} sets no lb_algo (lvs_sched), so ha uses its own default, and distributes connections by {spreading}");
                 break;
         }
 

@@ -196,6 +196,24 @@ public sealed class VirtualServerImportTests
         Assert.DoesNotContain("weight = 5", text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("2001:DB8:0::100 80", "DR", false)]
+    [InlineData("group web", "DR", false)]
+    [InlineData("2001:db8::100 80", "NAT", true)]
+    [InlineData("2001:db8::101 80", "DR", true)]
+    public void An_address_that_the_servers_have_too_is_not_a_source_address(
+        string service, string method, bool isPreferred)
+    {
+        var result = Import($$"""
+            vrrp_instance a { ; interface eth0 ; virtual_router_id 1
+            virtual_ipaddress { ; fe80::1 ; 2001:db8::100/64 ; } ; }
+            virtual_server_group web { ; 2001:db8::ff-100 80 ; }
+            virtual_server {{service}} { ; lb_kind {{method}} ; real_server 2001:db8::21 { ; } ; }
+            """);
+        Assert.Empty(result.Problems);
+        Assert.Equal(isPreferred, result.Text.Contains("preferred_lft forever", StringComparison.Ordinal));
+    }
+
     private static IEnumerable<string> Listens(KeepalivedResult result) => result.Text.Split('\n')
         .Select(line => line.Trim()).Where(line => line.StartsWith("listen", StringComparison.Ordinal));
 
