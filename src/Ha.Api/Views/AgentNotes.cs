@@ -2,6 +2,7 @@ using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Agents.Vip.Bgp;
 
 namespace Ha.Api.Views;
 
@@ -19,7 +20,7 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
         return
         [
             .. cib.Status.Nodes.Where(state => state.IsMember == true).SelectMany(state => Of(state, types))
-                .DistinctBy(note => (note.ResourceId, note.Node, note.Text))
+                .DistinctBy(note => (note.ResourceId, note.Node, RoutedAddressRules.CauseOf(note.Text)))
                 .OrderBy(note => note.ResourceId, StringComparer.Ordinal)
                 .ThenBy(note => note.Node, StringComparer.Ordinal),
         ];

@@ -303,6 +303,20 @@ public sealed class RoutedAddressTests
     }
 
     [Theory]
+    [InlineData("192.0.2.1 is not advertised, because FRR is down", "FRR is down")]
+    [InlineData(RoutedAddressRules.CannotAdvertise + "FRR is down", "FRR is down")]
+    [InlineData("commits wait, because n2 is down", "commits wait, because n2 is down")]
+    public void Both_messages_about_a_lost_session_have_one_cause(string message, string cause) =>
+        Assert.Equal(cause, RoutedAddressRules.CauseOf(message));
+
+    [Fact]
+    public void A_routed_address_on_the_loopback_interface_gets_a_warning() => Assert.Contains(
+        ClusterFileReader.ReadText(
+            "cluster.name = c\nresources.a { agent = \"ha:vip\", params { ip = 192.0.2.1, announce = bgp, nic = lo } }",
+            agents: BuiltInAgents.Catalog.Validation).Diagnostics,
+        one => one.Code == "HA2219");
+
+    [Theory]
     [InlineData("ha:vip", "192.0.2.1", "192.0.2.1", true)]
     [InlineData("ocf:heartbeat:IPaddr2", "2001:db8::1", "2001:DB8:0::1", true)]
     [InlineData("ha:vip", "192.0.2.1", "192.0.2.2", false)]

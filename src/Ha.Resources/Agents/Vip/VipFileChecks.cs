@@ -30,6 +30,14 @@ internal static class VipFileChecks
                     $"'{primitive.Id}' has no failure-timeout; if its start fails because the BGP routers are unreachable, the resource stays stopped even when they are reachable again",
                     "set meta.failure-timeout = 1m");
             }
+
+            if (parameters is { IsRouted: true, Nic: "lo" })
+            {
+                diagnostics.Warning(
+                    "HA2219", at,
+                    $"'{primitive.Id}' is announced by BGP from the loopback interface (lo), so it fails to start if the routing daemon exports only ha0, and no balancer counts its node as the director",
+                    "remove the parameter nic");
+            }
         }
 
         CheckPeers(configuration, diagnostics);

@@ -23,6 +23,9 @@ public static class RoutedAddressRules
     /// into it, and BIRD waits 5 s before it connects.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    internal const string CannotAdvertise = "the virtual IP cannot be advertised over BGP, because ";
+    private const string NotAdvertised = " is not advertised, because ";
+
     private static readonly TimeSpan s_restartWait = TimeSpan.FromSeconds(1);
 
     // Covers the stops of the address and its dependents.
@@ -66,10 +69,15 @@ public static class RoutedAddressRules
             && (last.Interval > TimeSpan.Zero || state.Attributes.FindFirst(OutageAttribute)?.Value != "none"
                 || !MaintenanceRules.IsUnmanaged(cib, resource, node)));
 
+    /// <summary>Returns the cause in a message about a missing advertisement, and any other message unchanged. A holder
+    /// reports the same cause twice: for its address and for its sessions.</summary>
+    public static string CauseOf(string message) =>
+        message.Split([CannotAdvertise, NotAdvertised], 2, StringSplitOptions.None)[^1];
+
     internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";
 
     internal static string WhyUnadvertised(BgpState state, IPAddress address) =>
-        $"{address} is not advertised, because " + (state.Problem(address.AddressFamily) is { Length: > 0 } problem
+        $"{address}{NotAdvertised}" + (state.Problem(address.AddressFamily) is { Length: > 0 } problem
             ? problem : $"{state.Daemon} does not export the route for this address to any BGP peer; configure {state.Daemon} as in /usr/share/doc/ha/docs/routed-addresses.md"
                 + (state.Daemon == "FRR" ? ", and check that the address is not on lo" : ""));
 }

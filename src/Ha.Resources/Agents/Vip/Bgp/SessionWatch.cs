@@ -89,7 +89,7 @@ internal sealed class SessionWatch(
             // A node without a routing daemon is presumably not meant to hold the address. ha check warns about it.
             if (problem.Length > 0 && daemon.IsInstalled)
             {
-                attributes[$"vip-note-{id}"] = $"the virtual IP cannot be advertised over BGP, because {problem}";
+                attributes[$"vip-note-{id}"] = RoutedAddressRules.CannotAdvertise + problem;
             }
             else if (state.LostSessions(family) is [_, ..] lost)
             {
