@@ -1,3 +1,4 @@
+using System.Net;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -88,9 +89,13 @@ internal static class BalancerView
     private static IEnumerable<BalancerReport> Shown(List<BalancerReport> reports) =>
         reports.Exists(report => report.Active) ? reports.Where(report => report.Active) : reports.Take(1);
 
-    // The resource that the generated constraint orders after the balancer.
-    private static string AddressOf(Cib cib, string balancer) => cib.Configuration.Constraints.OfType<OrderConstraint>()
-        .FirstOrDefault(order => order.Id == $"{balancer}-clone-before-{order.Then}")?.Then ?? "RESOURCE";
+    // The resource that has the balancer's address, or its clone.
+    private static string AddressOf(Cib cib, BalancerReport report) =>
+        IPEndPoint.TryParse(report.Listen.Split('/')[0], out var listen)
+        && VirtualAddresses.HoldersOf(cib.Configuration, listen.Address).FirstOrDefault() is { Id: var id }
+            ? cib.Configuration.Resources.OfType<Clone>()
+                .FirstOrDefault(clone => ResourceTree.Of(clone).Any(part => part.Id == id))?.Id ?? id
+            : "RESOURCE";
 
     // True if the address runs only on a node without the balancer.
     private static bool IsAddressElsewhere(Cib cib, List<BalancerReport> reports)
@@ -98,14 +103,14 @@ internal static class BalancerView
         static bool Is(Activity activity, NodeState node, string id) =>
             node.HistoryOf(id) is { } history && ActivityChecks.Of(history) == activity;
         return !reports.Exists(report => report.Active) && cib.Status.Nodes.Any(node =>
-            Is(Activity.Stopped, node, reports[0].Id) && Is(Activity.Started, node, AddressOf(cib, reports[0].Id)));
+            Is(Activity.Stopped, node, reports[0].Id) && Is(Activity.Started, node, AddressOf(cib, reports[0])));
     }
 
     private static string MoveAdvice(Cib cib, BalancerReport director, List<BalancerReport> reports) =>
         reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0
             && cib.Status.Find(other.Node)?.Attributes.EffectiveValue(RoutedAddressRules.OutageAttribute) is null or "none")
             is { } better
-            ? $" The balancer on {better.Node} has servers in service. Repair {director.Node}, or move the virtual IP with 'ha move {AddressOf(cib, director.Id)} --to {better.Node}'." : "";
+            ? $" The balancer on {better.Node} has servers in service. Repair {director.Node}, or move the virtual IP with 'ha move {AddressOf(cib, director)} --to {better.Node}'." : "";
 
     private static bool HasNoServer(BalancerReport report) =>
         report.Servers.All(server => server.State != BalancerServerReport.In);

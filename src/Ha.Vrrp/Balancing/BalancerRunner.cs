@@ -176,6 +176,7 @@ internal sealed class BalancerRunner(
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
         var (address, now) = (DirectorHost.Inspect(balancer.Listen.Address), time.GetElapsedTime(_origin));
         var problem = address.Problem(balancer, shown, IsRouted(balancer.Listen.Address));
+        problem = problem.Length > 0 ? problem : DirectorAddress.SourceProblem(balancer, shown, DirectorHost.SourceFor);
         _availability = ServerAvailability.After(_availability, servers[..candidates.Count], now);
         if (address.IsActive && _installed is not null)
         {

@@ -21,7 +21,8 @@ internal static class BalancerSchema
         Of("expect-replies", ValueKind.Boolean, "", "With UDP and NAT, whether a server that does not reply to its clients is reported as failing (default: once any server has replied)"),
         Of("fallback", ValueKind.Text, "", "Backend server to use while no other one is available, as ADDRESS or ADDRESS:PORT; it has no health check"),
         Of("stop-delay", ValueKind.Duration, "2s",
-            "If the backend servers are a cluster resource (setting 'servers-of'), the time between taking a node out of rotation and stopping that resource there, so that open requests can finish; up to 30s"),
+            "If the backend servers are a cluster resource (setting 'servers-of'), the time between taking a node out of rotation and stopping that resource there, so that open requests can finish; up to 30s. "
+            + "With direct routing and a BGP address, a stopping balancer also forwards for this long"),
     ]);
 
     public static SchemaSection Server { get; } = new("balancers.ID.servers.NAME", "A backend server of a load balancer",

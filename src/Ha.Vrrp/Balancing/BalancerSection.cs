@@ -56,7 +56,7 @@ internal static class BalancerSection
                     "name the resource or clone that serves the requests");
             }
 
-            if (!HoldersOf(configuration, balancer.Listen.Address).Any())
+            if (!VirtualAddresses.HoldersOf(configuration, balancer.Listen.Address).Any())
             {
                 diagnostics.Warning(
                     "HA2213", at, $"no resource has the address {balancer.Listen.Address}, on which the balancer '{primitive.Id}' listens",
@@ -77,20 +77,16 @@ internal static class BalancerSection
         }
     }
 
-    /// <summary>Returns the resources that add an address to their node.</summary>
-    public static IEnumerable<Primitive> HoldersOf(Configuration configuration, IPAddress address) => configuration
-        .Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
-        .Where(one => Holds(configuration.WithTemplate(one), address));
-
     /// <summary>Returns whether a resource announces an address by BGP.</summary>
-    public static bool IsRouted(Configuration configuration, IPAddress address) => HoldersOf(configuration, address)
-        .Any(one => "bgp".Equals(
+    public static bool IsRouted(Configuration configuration, IPAddress address) =>
+        VirtualAddresses.HoldersOf(configuration, address).Any(one => "bgp".Equals(
             configuration.WithTemplate(one).Parameters.EffectiveValue("announce"), StringComparison.OrdinalIgnoreCase));
 
     private static void CheckStickiness(
         Configuration configuration, List<Balancer> balancers, DiagnosticList diagnostics)
     {
-        foreach (var holder in balancers.SelectMany(one => HoldersOf(configuration, one.Listen.Address)).Distinct())
+        foreach (var holder in balancers
+            .SelectMany(one => VirtualAddresses.HoldersOf(configuration, one.Listen.Address)).Distinct())
         {
             if (Score.TryParse(MetaAttributes.Of(configuration, holder.Id, "resource-stickiness") ?? "", out var score)
                 && score >= s_addressScore && !VipParameters.IsCloned(configuration, holder.Id))
@@ -154,8 +150,8 @@ internal static class BalancerSection
     {
         foreach (var top in configuration.Resources)
         {
-            if (ResourceTree.PrimitivesOutsideBundles(top)
-                .FirstOrDefault(one => Holds(configuration.WithTemplate(one), address)) is not { } holder)
+            if (ResourceTree.PrimitivesOutsideBundles(top).FirstOrDefault(
+                one => VirtualAddresses.Of(configuration.WithTemplate(one)).Contains(address)) is not { } holder)
             {
                 continue;
             }
@@ -174,18 +170,5 @@ internal static class BalancerSection
                 };
             }
         }
-    }
-
-    private static bool Holds(Primitive primitive, IPAddress address)
-    {
-        var parameter = primitive.Agent?.ToString() switch
-        {
-            "ha:vip" or "ocf:heartbeat:IPaddr" or "ocf:heartbeat:IPaddr2" => "ip",
-            "ocf:heartbeat:IPv6addr" => "ipv6addr",
-            "ha:virtual-router" => "addresses",
-            _ => "",
-        };
-        return (primitive.Parameters.EffectiveValue(parameter) ?? "").Split(',')
-            .Any(text => address.Equals(EndpointText.Address(text.Trim().Split('/', ' ')[0])));
     }
 }

@@ -10,7 +10,7 @@ namespace Ha.Vrrp.Balancing;
 /// have all reported that, and open requests have had time to finish.</para>
 /// <para>With direct routing, two more stops wait. The virtual IP waits as long as a server on its node does, because
 /// the next director would not know that server's open requests. The balancer waits until another node has the
-/// address, because clients send to this host until then.</para>
+/// address, and routers have had time to change their route, because clients send to this host until then.</para>
 /// <para>Each wait is limited, and ends at once without quorum. It can therefore never prevent a stop.</para>
 /// </remarks>
 /// <param name="agents">Runs the operations.</param>
@@ -31,8 +31,7 @@ public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext conte
         var (cib, id) = (context.Committed(), InstanceId.ResourceOf(request.ResourceId));
         if (request.Agent == BalancerReport.Agent)
         {
-            return AwaitsDirector(id, request.Node) ? RunAfterHandover(request, id, cancel)
-                : agents.Run(request, cancel);
+            return HandsOver(id, request.Node) ? RunAfterHandover(request, id, cancel) : agents.Run(request, cancel);
         }
 
         var served = request.Action == OperationName.Stop ? ClusterServerRules.ServedBy(cib, request.Node, id) : [];
@@ -45,16 +44,18 @@ public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext conte
         BalancerReport.Published(context.Committed(), balancer);
 
     // A balancer that has failed forwards nothing, so it has no reason to wait.
-    private bool AwaitsDirector(string balancer, string node)
+    private bool HandsOver(string balancer, string node)
     {
         var reports = Reports(balancer).ToLookup(report => report.Node == node);
-        return reports[true].Any(own => own is { Forward: "direct", Problem: "" })
-            && reports[false].Any() && !reports[false].Any(other => other.Active);
+        return reports[true].Any(own => own is { Forward: "direct", Problem: "" }) && reports[false].Any();
     }
 
     private async Task<AgentResult> RunAfterHandover(AgentRequest request, string balancer, CancellationToken cancel)
     {
-        await Wait(() => !AwaitsDirector(balancer, request.Node), ReportTimeout, cancel);
+        bool IsAlone() => !HandsOver(balancer, request.Node);
+        bool HasSuccessor() => Reports(balancer).Any(other => other.Node != request.Node && other.Active);
+        await Wait(() => IsAlone() || HasSuccessor(), ReportTimeout, cancel);
+        await Wait(IsAlone, ClusterServerRules.RouteChangeDelay(context.Committed().Configuration, balancer), cancel);
         return await agents.Run(request, cancel);
     }
 
@@ -74,7 +75,7 @@ public sealed class BalancerStopDelay(IResourceAgents agents, AgentContext conte
     {
         using var timeout = new CancellationTokenSource(most, context.Time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
-        while (!end.IsCancellationRequested && context.Facts.NextChange(end.Token) is var change
+        while (most > TimeSpan.Zero && !end.IsCancellationRequested && context.Facts.NextChange(end.Token) is var change
             && context.Facts.IsActive && !isDone())
         {
             await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

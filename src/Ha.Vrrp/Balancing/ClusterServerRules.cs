@@ -73,8 +73,15 @@ internal static class ClusterServerRules
         where balancer is { ServersOf.Length: > 0, Forward: Forwarding.Direct }
         where StateOn(cib, node, PartsOf(cib.Configuration, balancer.ServersOf), balancer.ServersOf)
             is (ServerState.Stopping, _)
-        where BalancerSection.HoldersOf(cib.Configuration, balancer.Listen.Address).Any(one => one.Id == primitive)
+        where VirtualAddresses.HoldersOf(cib.Configuration, balancer.Listen.Address).Any(one => one.Id == primitive)
         select balancer;
+
+    /// <summary>Returns how long a direct routing balancer keeps forwarding after another node has its address. Routers
+    /// send the packets for a routed address to the old node until they have replaced its route.</summary>
+    public static TimeSpan RouteChangeDelay(Configuration configuration, string id) =>
+        BalancerReport.Configured(configuration).FirstOrDefault(one => one.Id == id) is { } resource
+        && BalancerParameters.Read(resource).Balancer is { } balancer
+        && BalancerSection.IsRouted(configuration, balancer.Listen.Address) ? balancer.StopDelay : TimeSpan.Zero;
 
     // A node that has served without a new member of the group can continue until that member has started.
     private static List<string> WithoutNewMembers(Cib cib, string node, List<string> parts)

@@ -9,6 +9,18 @@ namespace Ha.Vrrp.Balancing;
 /// <param name="HasFrr">True if FRR's bgpd has a socket on the host.</param>
 internal sealed record DirectorAddress(bool IsActive, bool IsOnLoopback, bool IsLocal, bool HasFrr)
 {
+    /// <summary>Explains failed checks that have the virtual IP as their source; empty if there are none. With direct
+    /// routing, the servers have that address too, so their replies never leave them.</summary>
+    public static string SourceProblem(
+        Balancer balancer, IEnumerable<ServerStatus> servers, Func<IPEndPoint, IPAddress?> sourceFor) =>
+        balancer.Forward == Forwarding.Direct && servers.Any(status =>
+            status is { State: ServerState.Failing or ServerState.Unreachable, Server.Target: { } target }
+            && balancer.Listen.Address.Equals(sourceFor(target)))
+            ? $"health checks get no reply, because this host sends them from {balancer.Listen.Address}, which the backend servers have too; "
+                + (balancer.IsIpv6 ? "deprecate that address (preferred_lft 0); for a virtual router, remove 'preferred_lft forever'"
+                    : "give this host a primary address of its own in the servers' network")
+            : "";
+
     /// <summary>Returns what keeps the host from serving; empty if nothing does.</summary>
     public string Problem(Balancer balancer, IReadOnlyList<ServerStatus> servers, bool isRouted)
     {

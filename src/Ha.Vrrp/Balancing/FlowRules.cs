@@ -7,7 +7,8 @@ namespace Ha.Vrrp.Balancing;
 internal sealed record Flows(Balancer Service, Func<IPEndPoint, bool> Matches, bool IsUnanswered = false);
 
 /// <summary>Decides which connection tracking entries to delete. A tracked flow keeps the translation of its first
-/// packet, and is balanced anew once its entry is gone. Null means none.</summary>
+/// packet, and gets a new server once its entry is deleted. The methods return null if there is nothing to
+/// delete.</summary>
 internal static class FlowRules
 {
     /// <summary>Returns the flows that started while the rules did not apply.</summary>

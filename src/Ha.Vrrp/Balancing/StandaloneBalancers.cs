@@ -140,9 +140,12 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         TimeProvider.System,
         (isWarning, text) => log.Write(isWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, $"balancer {id}", text))
     {
-        Updated = hasServers => _unready.Set(id, !hasServers),
+        Updated = hasServers => SetUnready(id, !hasServers),
         Strays = new StrayTables(table => IsOurs(table) && !_tables.Contains(table.Name), TimeProvider.System),
     });
+
+    private void SetUnready(string id, bool isListed) =>
+        _unready.Set(id, isListed, text => log.Write(LogLevel.WarningLevel, $"balancer {id}", text));
 
     private async Task<List<BalancerRunner>> StopRunners(Func<string, bool> matches)
     {
@@ -151,7 +154,7 @@ internal sealed class StandaloneBalancers(string host, string control, ConsoleLo
         {
             _runners.Remove(id, out var runner);
             await runner!.DisposeAsync();
-            _unready.Set(id, isListed: false);
+            SetUnready(id, isListed: false);
             stopped.Add(runner);
         }
 

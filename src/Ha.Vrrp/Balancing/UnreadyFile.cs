@@ -9,18 +9,18 @@ internal sealed class UnreadyFile(string control)
 {
     private readonly string _path = $"{control}.unready";
     private readonly SortedSet<string> _balancers = new(StringComparer.Ordinal);
-    private bool _isCurrent;
+    private bool? _isCurrent;
 
     /// <summary>Returns the listed balancers; none if the file cannot be read.</summary>
     public string[] Read() => RegularFile.Read(_path, HoconDocument.MaxBytes, out var read).Length == 0
         ? BomText.Of(read!.Bytes).Split('\n') : [];
 
     /// <summary>Adds or removes a balancer. A write that fails is repeated at the next call.</summary>
-    public void Set(string balancer, bool isListed)
+    public void Set(string balancer, bool isListed, Action<string> warn)
     {
         lock (_balancers)
         {
-            if (!(isListed ? _balancers.Add(balancer) : _balancers.Remove(balancer)) && _isCurrent)
+            if (!(isListed ? _balancers.Add(balancer) : _balancers.Remove(balancer)) && _isCurrent is true)
             {
                 return;
             }
@@ -33,6 +33,11 @@ internal sealed class UnreadyFile(string control)
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
+                if (_isCurrent is not false)
+                {
+                    warn($"Cannot write {_path} ({e.Message}). Until a retry succeeds, the routers decide on preemption with outdated server states. Check the free space and the permissions of that directory.");
+                }
+
                 _isCurrent = false;
             }
         }

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Cluster;
 
@@ -53,6 +54,16 @@ public static class HostView
         .Where(primitive => primitive.Agent is { Class: "ha", Type: "virtual-router" })
         .Select(primitive => primitive.Id),
     ];
+
+    /// <summary>Returns the promoted routers that give up their addresses if a resource stops on all nodes.</summary>
+    public static IEnumerable<string> RoutersThatRequire(Cib cib, string resource) =>
+        from primitive in cib.Configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .IntersectBy(Routers(cib.Configuration), one => one.Id)
+        where cib.Status.Nodes.Any(node => IsPromoted(cib, node.Name, primitive.Id))
+        let router = VirtualRouterParameters.Read(primitive.Id, primitive.Parameters.EffectiveValues()).Router
+        where router is not null && router.Tracks.Any(
+            track => track.Weight is null && PartsOf(cib, track.ResourceId).Intersect(PartsOf(cib, resource)).Any())
+        select primitive.Id;
 
     private static bool IsRunning(Cib cib, string node, string primitive) =>
         Last(cib, node, primitive) is { } last && ActivityChecks.After(last) is Activity.Started or Activity.Promoted;

@@ -210,7 +210,7 @@ internal sealed class RouterInstance : IDisposable
         }
 
         var isFault = role == VirtualRouterRole.Fault;
-        var reason = isFault ? $"the VRRP process is running, but this node cannot hold the virtual IPs; the virtual router is in state {DescribeRole(role)}" : "";
+        var reason = isFault ? $"the VRRP process is running, but this node cannot hold the virtual IPs; {DescribeFault()}" : "";
         if (_router!.Class != "fenced")
         {
             return expected == OcfExit.RunningPromoted
@@ -234,6 +234,11 @@ internal sealed class RouterInstance : IDisposable
         _end.Cancel();
         _process.Dispose();
     }
+
+    private string DescribeFault() => _router!.Tracks.Where(track => track.Weight is null)
+        .Select(track => track.ResourceId).FirstOrDefault(id => !_facts.IsActiveHere(id)) is { } missing
+        ? $"the tracked resource {missing} does not run on this node"
+        : $"the virtual router is in state {DescribeRole(VirtualRouterRole.Fault)}";
 
     private string DescribeRole(VirtualRouterRole? role) =>
         $"{role?.ToString().ToLowerInvariant() ?? "unknown"}; cause of its last state change: {DescribeCause(_process.Cause)}";

@@ -45,11 +45,9 @@ internal static class BalancerCommands
             return NameLookup.NotFoundMessage("balancer", id, balancers.ConvertAll(one => one.Id));
         }
 
-        if (!BalancerReport.Published(cib, id).Any() && cib.Status.Former.FirstOrDefault(former =>
-            balancers.TrueForAll(one => one.Id != former.Id) && BalancerReport.Published(cib, former.Id).Any(
-                report => report.Listen == BalancerParameters.Read(primitive).Balancer?.ListenText)) is { } old)
+        if (DrainRules.FormerNameOf(cib, primitive) is { } old)
         {
-            return $"Balancer {id} still runs under its former name {old.Id}, so this change would have no effect. End maintenance mode, or restore the former name.";
+            return $"Balancer {id} still runs under its former name {old}, so this change would have no effect. End maintenance mode, or restore the former name.";
         }
 
         var names = BalancerParameters.Read(primitive).Balancer is { } balancer

@@ -1,6 +1,8 @@
+using System.Net;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -212,6 +214,70 @@ public sealed class ClusterServerTests : IResourceAgents
         Publish("n1", "in", "in");
         cluster.SetOption("changed", "1");
         await stop.WaitAsync(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task The_rules_for_a_routed_address_stay_while_routers_change_their_route()
+    {
+        Configure($"{File}\nresources.vip.params.announce = bgp\nbalancers.web.stop-delay = 7s");
+        Do("settle");
+        var time = new FakeTimeProvider();
+        Publish("n3", "in", "in");
+        Publish("n1", "in", "in");
+        Assert.InRange(await Elapse(time, Stop(time, new MemoryCluster("n3"), "web")), TimeSpan.FromSeconds(7), TimeSpan.MaxValue);
+    }
+
+    [Theory]
+    [InlineData("failing", "n2 is the last backend server in service, so balancer web will refuse new connections. ")]
+    [InlineData("standby", "")]
+    [InlineData("in", "")]
+    public void Draining_the_last_server_causes_a_warning(string other, string warning)
+    {
+        Do("settle");
+        Publish("n1", "in", other);
+        Assert.Equal(warning, DisruptionPrompt.Warning(_world.Cib, new CibChange.SetMeta("web", "drained-n2", "true", ""), _world.Now));
+    }
+
+    [Theory]
+    [InlineData("web", "web-clone", true)]
+    [InlineData("sites", "site", true)]
+    [InlineData("web:-10", "web", false)]
+    [InlineData("web", "site", false)]
+    public void Stopping_a_resource_that_a_router_requires_causes_a_warning(string tracked, string stopped, bool warns)
+    {
+        Configure($$"""
+            {{File}}
+            resources.gw { agent = "ha:virtual-router", params { vrid = 9, interface = eth0, addresses = 10.0.0.99, track_resources = "{{tracked}}" } }
+            clones.routers { of = gw, meta.promotable = true }
+            """);
+        _world.Apply(new CibChange.SetAttribute("n1", "master-gw", "100", IsPermanent: false, ""));
+        Do("settle");
+        var warning = DisruptionPrompt.Warning(_world.Cib, new CibChange.SetMeta(stopped, "target-role", "Stopped", ""), _world.Now);
+        Assert.Equal(warns, warning.StartsWith($"Virtual router gw tracks {stopped}", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_balancer_that_is_renamed_in_maintenance_mode_keeps_its_former_name()
+    {
+        string? FormerName() =>
+            DrainRules.FormerNameOf(_world.Cib, BalancerReport.Configured(_world.Cib.Configuration).Single());
+        Do("settle");
+        Publish("n1", "in", "in");
+        Assert.Null(FormerName());
+        Configure(File.Replace("balancers.web", "cluster.properties.maintenance-mode = true\nbalancers.www", StringComparison.Ordinal));
+        Do("settle");
+        Assert.Equal("web", FormerName());
+    }
+
+    [Theory]
+    [InlineData("10.0.0.100", true)]
+    [InlineData("10.0.0.1", false)]
+    public void Failed_checks_from_the_virtual_IP_are_explained(string source, bool isExplained)
+    {
+        var balancer = BalancerParameters.Read(BalancerReport.Configured(_world.Cib.Configuration).Single()).Balancer!;
+        var servers = ClusterServerRules.Of(_world.Cib, balancer, []).Select(one => one.Out(ServerState.Failing, ""));
+        var problem = DirectorAddress.SourceProblem(balancer, servers, _ => IPAddress.Parse(source));
+        Assert.Equal(isExplained, problem.Contains("sends them from 10.0.0.100", StringComparison.Ordinal));
     }
 
     [Theory]
