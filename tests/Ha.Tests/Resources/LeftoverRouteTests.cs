@@ -25,8 +25,8 @@ public sealed class LeftoverRouteTests : IRoutingDaemon
 
     Task<BgpState> IRoutingDaemon.State(CancellationToken cancel) => Task.FromResult(s_state);
 
-    Task<bool> IRoutingDaemon.IsAdvertised(BgpState state, IPAddress address, CancellationToken cancel) =>
-        Task.FromResult(_isAdvertised);
+    Task<Advertisement> IRoutingDaemon.AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel) =>
+        Task.FromResult(_isAdvertised ? Advertisement.Sent : Advertisement.None);
 
     [Fact]
     public async Task A_route_is_reported_from_the_second_query_after_its_stop_until_it_is_withdrawn()

@@ -99,6 +99,35 @@ public sealed class RoutedAddressTests
         Assert.Matches(lost, state.LostSessions(AddressFamily.InterNetwork));
     }
 
+    [Theory]
+    [InlineData("::", true)]
+    [InlineData(":: fe80::1", false)]
+    [InlineData("fd00:1::11 fe80::1", false)]
+    public void A_BIRD_channel_without_a_next_hop_is_named(string hop, bool isMissing)
+    {
+        static string Channel(int version, string next) => $"   Channel ipv{version}\n     State:  UP\n     BGP Next hop:   {next}\n";
+        var state = new BgpState("BIRD", BirdReplies.Sessions($"\n1002-r BGP --- up\n{Channel(4, "10.1.0.11")}{Channel(6, hop)}0000 \n", ""));
+        bool LacksNextHop(string address) => RoutedAddressRules
+            .WhyUnadvertised(state, IPAddress.Parse(address), Advertisement.None).Contains("no next hop", StringComparison.Ordinal);
+        Assert.Equal((false, isMissing), (LacksNextHop("192.0.2.1"), LacksNextHop("2001:db8::1")));
+        Assert.True(BirdReplies.HasNextHop("1008-\tType: device univ\n1012-\tBGP.next_hop: fd00:1::11\n"));
+        Assert.False(BirdReplies.HasNextHop("1008-\tType: device univ\n"));
+    }
+
+    [Fact]
+    public void A_route_that_FRR_has_queued_is_an_outage_but_no_failure()
+    {
+        const string Sent = """{"advertisedRoutes":{"192.0.2.1/32":{}}}""";
+        var sessions = FrrReplies.Sessions("""
+            {"10.1.0.1":{"bgpState":"Established","minBtwnAdvertisementRunsTimerMsecs":30000},
+             "10.1.0.2":{"bgpState":"Established","minBtwnAdvertisementRunsTimerMsecs":0}}
+            """);
+        Assert.Equal([true, false], sessions.Select(one => one.DelaysUpdates));
+        Assert.Equal((true, false), (FrrReplies.IsSent(Sent, "192.0.2.1/32"), FrrReplies.IsSent(Sent, "192.0.2.2/32")));
+        Assert.Equal(OcfExit.Ok, RoutedAddressRules.ImmediateCode(Advertisement.Queued, isStart: true));
+        Assert.Equal(OcfExit.Degraded, RoutedAddressRules.ImmediateCode(Advertisement.Queued, isStart: false));
+    }
+
     [Fact]
     public void A_BIRD_session_is_selected_by_name_or_address()
     {

@@ -49,6 +49,20 @@ internal static class AddressInspection
                 "turn off graceful restart for the session");
         }
 
+        if (sessions.Find(one => one.DelaysUpdates) is { } delaying)
+        {
+            yield return new HostFinding(
+                "HA2186", $"BGP session {delaying.Name} has an advertisement-interval, so a failover can take that much longer",
+                "set the advertisement-interval of the session to 0");
+        }
+
+        if (sessions.Find(one => one.WithoutNextHop.Contains(address.AddressFamily)) is { } incomplete)
+        {
+            yield return new HostFinding(
+                "HA2186", $"BGP session {incomplete.Name} has no next hop for {address}, so BIRD does not send its route unless a filter sets one",
+                "set 'next hop address' in the session's channel");
+        }
+
         foreach (var subnet in subnets.Where(one => one.Contains(address)).Take(1))
         {
             yield return new HostFinding(

@@ -29,12 +29,23 @@ internal static partial class BirdReplies
                {
                    Address = neighbor.Groups[1].Value,
                    Configured = Families(protocol, isUp: false),
+                   WithoutNextHop =
+                   [
+                       .. protocol.Split("Channel ").Where(channel => MissingNextHop().IsMatch(channel))
+                           .SelectMany(channel => Families($"Channel {channel}", isUp: true)),
+                   ],
                },
         ];
     }
 
     /// <summary>True if a reply to <c>show route</c> lists a route without a gateway, as the host's own is.</summary>
     public static bool HasOwnRoute(string routes) => DeviceRoute().IsMatch(routes);
+
+    /// <summary>True if a reply to <c>show route ... all</c> has a BGP next hop.</summary>
+    public static bool HasNextHop(string routes) => NextHopAttribute().IsMatch(routes);
+
+    /// <summary>True if this version of BIRD does not know the command.</summary>
+    public static bool IsSyntaxError(string reply) => reply.Contains("\n9001 ", StringComparison.Ordinal);
 
     private static List<AddressFamily> Families(string protocol, bool isUp) =>
     [
@@ -53,6 +64,12 @@ internal static partial class BirdReplies
 
     [GeneratedRegex(@"Channel ipv([46])\n +State: +(\w+)")]
     private static partial Regex Channel();
+
+    [GeneratedRegex(@"BGP Next hop: +(::|0\.0\.0\.0)\n")]
+    private static partial Regex MissingNextHop();
+
+    [GeneratedRegex(@"\t(BGP\.|bgp_)next_hop: ")]
+    private static partial Regex NextHopAttribute();
 
     [GeneratedRegex(@"\tdev \S")]
     private static partial Regex DeviceRoute();

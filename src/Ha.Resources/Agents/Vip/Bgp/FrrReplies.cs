@@ -22,6 +22,8 @@ internal static class FrrReplies
                    && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal))
            {
                Configured = Families(neighbor.Value, isNegotiated: false),
+               DelaysUpdates = Find(neighbor.Value, "minBtwnAdvertisementRunsTimerMsecs")
+                   is { ValueKind: JsonValueKind.Number } interval && interval.GetDouble() > 0,
            },
     ];
 
@@ -39,6 +41,11 @@ internal static class FrrReplies
             // The list of peers belongs to the route or to the path, depending on FRR's version.
             && (HasPeer(route) || HasPeer(path)));
     }
+
+    /// <summary>Parses the reply to <c>show bgp FAMILY unicast neighbors PEER advertised-routes json</c>. Unlike the
+    /// route's own list of peers, it omits a queued update.</summary>
+    public static bool IsSent(string json, string prefix) =>
+        Find(Parse(json), "advertisedRoutes", prefix).ValueKind != JsonValueKind.Undefined;
 
     // A family that is activated locally has an update group only if the peer has negotiated it too.
     private static List<AddressFamily> Families(JsonElement neighbor, bool isNegotiated) =>

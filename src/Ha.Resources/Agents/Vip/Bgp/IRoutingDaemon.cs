@@ -17,6 +17,13 @@ internal sealed record BgpSession(
     /// <summary>The families that the session is configured for, even if it is shut down.</summary>
     public IReadOnlyList<AddressFamily> Configured { get; init; } = [];
 
+    /// <summary>The families for which BIRD has no next hop. It lists their routes as exported, but sends only those
+    /// for which a filter sets one.</summary>
+    public IReadOnlyList<AddressFamily> WithoutNextHop { get; init; } = [];
+
+    /// <summary>True if FRR queues its updates for an advertisement interval.</summary>
+    public bool DelaysUpdates { get; init; }
+
     /// <summary>True if the text is the session's name or its neighbor's address.</summary>
     public bool Is(string peer) => peer == Name || (IPAddress.TryParse(peer, out var wanted)
         && IPAddress.TryParse(Address.Length > 0 ? Address : Name, out var own) && wanted.Equals(own));
@@ -68,6 +75,16 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
             + $"{(Peers.Count == 0 ? "" : $" with any of the listed peers ({SafeText.Of(string.Join(", ", Peers))})")}; {Advice}";
 }
 
+/// <summary>How far the routing daemon has advertised a route.</summary>
+internal enum Advertisement
+{
+    None,
+
+    /// <summary>The route will be sent when the advertisement interval ends.</summary>
+    Queued,
+    Sent,
+}
+
 /// <summary>Read-only access to the host's FRR or BIRD. A daemon that does not answer counts as not running.</summary>
 /// <remarks>ha speaks no BGP itself. A router accepts only one session from a host, and a speaker inside the ha daemon
 /// would withdraw its routes at every upgrade.</remarks>
@@ -78,7 +95,7 @@ internal interface IRoutingDaemon
 
     Task<BgpState> State(CancellationToken cancel);
 
-    /// <summary>True if the daemon advertises this host's own route for the address over one of the state's
+    /// <summary>Returns whether the daemon advertises this host's own route for the address over one of the state's
     /// sessions.</summary>
-    Task<bool> IsAdvertised(BgpState state, IPAddress address, CancellationToken cancel);
+    Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel);
 }

@@ -27,7 +27,8 @@ internal sealed class LeftoverRoutes(IClusterFacts facts, IRoutingDaemon daemon,
         {
             if (cib.Status.Find(facts.Self)?.HistoryOf(resource.Id) is { } history
                 && ActivityChecks.Of(history) == Activity.Stopped
-                && await daemon.IsAdvertised(state.ToRouters(vip.Peers, cib.Configuration), vip.Address, cancel))
+                && await daemon.AdvertisementOf(state.ToRouters(vip.Peers, cib.Configuration), vip.Address, cancel)
+                    != Advertisement.None)
             {
                 found[resource.Id] = $"{state.Daemon} advertises {vip.Address} although the virtual IP is stopped on this node, so clients may reach the wrong node; "
                     + $"remove the address from lo and any other interface, remove any static route or network statement for it, and restart {state.Daemon}";

@@ -42,6 +42,16 @@ public static class RoutedAddressRules
     public static uint Metric(long intendedAt, bool isCloned) =>
         (uint)(isCloned ? HighestMetric : Math.Max(1, HighestMetric - intendedAt));
 
+    /// <summary>Returns the exit code of a start or monitor; null if <see cref="MonitorCode"/> decides.</summary>
+    /// <remarks>A queued route is no failure. The next node would queue it too, until the address is banned from
+    /// all.</remarks>
+    internal static int? ImmediateCode(Advertisement advertisement, bool isStart) => advertisement switch
+    {
+        Advertisement.Sent => OcfExit.Ok,
+        Advertisement.Queued => isStart ? OcfExit.Ok : OcfExit.Degraded,
+        _ => isStart ? OcfExit.Failed : null,
+    };
+
     /// <summary>Returns the exit code of a monitor that finds the address unadvertised.</summary>
     /// <remarks>It fails only if a failover would help. If the routers themselves are down, a failure would stop the
     /// address and its dependents, and the failed starts would ban it from every node.</remarks>
@@ -76,8 +86,12 @@ public static class RoutedAddressRules
 
     internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";
 
-    internal static string WhyUnadvertised(BgpState state, IPAddress address) =>
-        $"{address}{NotAdvertised}" + (state.Problem(address.AddressFamily) is { Length: > 0 } problem
-            ? problem : $"{state.Daemon} does not export the route for this address to any BGP peer; configure {state.Daemon} as in /usr/share/doc/ha/docs/routed-addresses.md"
-                + (state.Daemon == "FRR" ? ", and check that the address is not on lo" : ""));
+    internal static string WhyUnadvertised(BgpState state, IPAddress address, Advertisement advertisement) =>
+        advertisement == Advertisement.Sent ? "" : $"{address}{NotAdvertised}" + (
+            advertisement == Advertisement.Queued ? "FRR delays the update until its advertisement-interval ends; set that interval to 0"
+            : state.Problem(address.AddressFamily) is { Length: > 0 } problem ? problem
+            : state.Sessions.FirstOrDefault(one => one.WithoutNextHop.Contains(address.AddressFamily)) is { } session
+                ? $"BIRD has no next hop for it on the session {SafeText.Of(session.Name)}; set 'next hop address' in the session's {NameOf(address.AddressFamily)} channel"
+            : $"{state.Daemon} does not export the route for this address to any BGP peer; configure {state.Daemon} as in /usr/share/doc/ha/docs/routed-addresses.md"
+                + (state.Daemon == "FRR" ? ", and check that the address is not on lo" : ", and check its export limits"));
 }

@@ -47,16 +47,16 @@ internal sealed class RoutedAddresses(
     public async Task<(int Code, string Reason)> Verify(
         AgentRequest request, VipParameters vip, CancellationToken cancel)
     {
-        var reason = request.Action switch
+        var (advertisement, reason) = request.Action switch
         {
             OperationName.Start => await WaitForAdvertisement(request, vip, cancel),
-            OperationName.Monitor => await WhyUnadvertised(vip, cancel),
-            _ => "",
+            OperationName.Monitor => await Query(vip, cancel),
+            _ => (Advertisement.Sent, ""),
         };
-        if (reason.Length == 0 || request.Action == OperationName.Start)
+        if (RoutedAddressRules.ImmediateCode(advertisement, request.Action == OperationName.Start) is { } immediate)
         {
             _unadvertisedSince.TryRemove(request.ResourceId, out _);
-            return (reason.Length == 0 ? OcfExit.Ok : OcfExit.Failed, reason);
+            return (immediate, immediate == OcfExit.Ok ? "" : reason);
         }
 
         var duration = time.GetElapsedTime(_unadvertisedSince.GetOrAdd(request.ResourceId, time.GetTimestamp()));
@@ -72,33 +72,35 @@ internal sealed class RoutedAddresses(
     public void Dispose() => _sessions.Dispose();
 
     // It does not wait for a session that has been down for a while if another node has one.
-    private async Task<string> WaitForAdvertisement(AgentRequest request, VipParameters vip, CancellationToken cancel)
+    private async Task<(Advertisement, string Reason)> WaitForAdvertisement(
+        AgentRequest request, VipParameters vip, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
         TimeSpan? sinceFailure = _failedAt.TryRemove(request.ResourceId, out var at) ? time.GetElapsedTime(at) : null;
         sinceFailure = _sessions.WasUnexported(request.ResourceId) ? TimeSpan.Zero : sinceFailure;
         for (var pause = s_firstPause; ; pause = pause * 1.5 < s_longestPause ? pause * 1.5 : s_longestPause)
         {
-            var reason = await WhyUnadvertised(vip, cancel);
+            var (advertisement, reason) = await Query(vip, cancel);
             var canMove = !IsCloned(request) && HasBetterNode(request, vip.Address);
-            if (reason.Length == 0
+            if (advertisement == Advertisement.Sent
                 || time.GetElapsedTime(began) >= RoutedAddressRules.StartWait(request.Timeout, sinceFailure, canMove)
                 || (canMove && _sessions.WasLostLongAgo(vip.Address.AddressFamily)))
             {
-                _sessions.RecordStart(request.ResourceId, vip.Address.AddressFamily, reason.Length == 0);
-                return reason;
+                _sessions.RecordStart(
+                    request.ResourceId, vip.Address.AddressFamily, advertisement != Advertisement.None);
+                return (advertisement, reason);
             }
 
             await Task.Delay(pause, time, cancel);
         }
     }
 
-    private async Task<string> WhyUnadvertised(VipParameters vip, CancellationToken cancel)
+    private async Task<(Advertisement, string Reason)> Query(VipParameters vip, CancellationToken cancel)
     {
         var state = (await daemon.State(cancel)).ToRouters(vip.Peers, committed().Configuration);
-        var address = vip.Address;
-        return state.Problem(address.AddressFamily).Length == 0 && await daemon.IsAdvertised(state, address, cancel)
-            ? "" : RoutedAddressRules.WhyUnadvertised(state, address);
+        var advertisement = state.Problem(vip.Address.AddressFamily).Length > 0 ? Advertisement.None
+            : await daemon.AdvertisementOf(state, vip.Address, cancel);
+        return (advertisement, RoutedAddressRules.WhyUnadvertised(state, vip.Address, advertisement));
     }
 
     private bool IsCloned(AgentRequest request) =>

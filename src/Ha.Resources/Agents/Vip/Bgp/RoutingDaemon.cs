@@ -30,25 +30,55 @@ internal sealed class RoutingDaemon : IRoutingDaemon
             : frr;
     }
 
-    public async Task<bool> IsAdvertised(BgpState state, IPAddress address, CancellationToken cancel)
+    public async Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel)
     {
         var (family, prefix) = address.AddressFamily == AddressFamily.InterNetwork
             ? ("ipv4", $"{address}/32") : ("ipv6", $"{address}/128");
         if (state.Daemon == "FRR")
         {
-            return FrrReplies.IsAdvertised(
-                await AskFrr($"show bgp {family} unicast {prefix} json", cancel) ?? "", state.Sessions);
+            return await OfFrr(state.Sessions, family, prefix, cancel);
         }
 
         foreach (var session in state.Sessions.Where(one => one.Families.Contains(address.AddressFamily)))
         {
-            if (BirdReplies.HasOwnRoute(await AskBird($"show route {prefix} export '{session.Name}'", cancel) ?? ""))
+            if (await IsSentByBird(session, address.AddressFamily, prefix, cancel))
             {
-                return true;
+                return Advertisement.Sent;
             }
         }
 
-        return false;
+        return Advertisement.None;
+    }
+
+    private static async Task<Advertisement> OfFrr(
+        IReadOnlyList<BgpSession> sessions, string family, string prefix, CancellationToken cancel)
+    {
+        var route = await AskFrr($"show bgp {family} unicast {prefix} json", cancel) ?? "";
+        var result = Advertisement.None;
+        foreach (var session in sessions.Where(one => FrrReplies.IsAdvertised(route, [one])))
+        {
+            // A list that is too long to read is no evidence of a delay.
+            var command = $"show bgp {family} unicast neighbors {session.Name} advertised-routes json";
+            if (!session.DelaysUpdates || await AskFrr(command, cancel) is not { } sent
+                || FrrReplies.IsSent(sent, prefix))
+            {
+                return Advertisement.Sent;
+            }
+
+            result = Advertisement.Queued;
+        }
+
+        return result;
+    }
+
+    // "exported" lists what BIRD has passed to the session. "export" only runs the filter, and ignores export limits.
+    private static async Task<bool> IsSentByBird(
+        BgpSession session, AddressFamily family, string prefix, CancellationToken cancel)
+    {
+        async Task<string> Show(string mode) => await AskBird($"show route {prefix} {mode} '{session.Name}' all", cancel) ?? "";
+        var exported = await Show("exported");
+        return BirdReplies.HasOwnRoute(BirdReplies.IsSyntaxError(exported) ? await Show("export") : exported)
+            && (!session.WithoutNextHop.Contains(family) || BirdReplies.HasNextHop(await Show("export")));
     }
 
     // A command ends with a zero byte, and a reply with three zero bytes and a status byte.
