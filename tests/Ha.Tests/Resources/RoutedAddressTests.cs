@@ -101,17 +101,18 @@ public sealed class RoutedAddressTests
 
     [Theory]
     [InlineData("::", true)]
+    [InlineData("fd00:1::1", true)]
     [InlineData(":: fe80::1", false)]
     [InlineData("fd00:1::11 fe80::1", false)]
     public void A_BIRD_channel_without_a_next_hop_is_named(string hop, bool isMissing)
     {
         static string Channel(int version, string next) => $"   Channel ipv{version}\n     State:  UP\n     BGP Next hop:   {next}\n";
-        var state = new BgpState("BIRD", BirdReplies.Sessions($"\n1002-r BGP --- up\n{Channel(4, "10.1.0.11")}{Channel(6, hop)}0000 \n", ""));
+        var state = new BgpState("BIRD", BirdReplies.Sessions($"\n1002-r BGP --- up\n Neighbor address: fd00:1::1\n{Channel(4, "10.1.0.11")}{Channel(6, hop)}0000 \n", ""));
         bool LacksNextHop(string address) => RoutedAddressRules
             .WhyUnadvertised(state, IPAddress.Parse(address), Advertisement.None).Contains("no next hop", StringComparison.Ordinal);
         Assert.Equal((false, isMissing), (LacksNextHop("192.0.2.1"), LacksNextHop("2001:db8::1")));
-        Assert.True(BirdReplies.HasNextHop("1008-\tType: device univ\n1012-\tBGP.next_hop: fd00:1::11\n"));
-        Assert.False(BirdReplies.HasNextHop("1008-\tType: device univ\n"));
+        bool IsSent(string attribute) => BirdReplies.HasNextHop($"1012-\t{attribute}\n", state.Sessions[0], AddressFamily.InterNetworkV6);
+        Assert.Equal((true, false, !isMissing), (IsSent("BGP.next_hop: fd00:1::11"), IsSent("BGP.next_hop: fd00:1::1"), IsSent("BGP.med: 1")));
     }
 
     [Fact]

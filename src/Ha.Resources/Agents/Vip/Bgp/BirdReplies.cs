@@ -31,7 +31,8 @@ internal static partial class BirdReplies
                    Configured = Families(protocol, isUp: false),
                    WithoutNextHop =
                    [
-                       .. protocol.Split("Channel ").Where(channel => MissingNextHop().IsMatch(channel))
+                       .. protocol.Split("Channel ").Where(channel => ChannelNextHop().Match(channel) is
+                           { Success: true, Groups: [_, var hop] } && !IsUsable(hop.Value, neighbor.Groups[1].Value))
                            .SelectMany(channel => Families($"Channel {channel}", isUp: true)),
                    ],
                },
@@ -41,11 +42,18 @@ internal static partial class BirdReplies
     /// <summary>True if a reply to <c>show route</c> lists a route without a gateway, as the host's own is.</summary>
     public static bool HasOwnRoute(string routes) => DeviceRoute().IsMatch(routes);
 
-    /// <summary>True if a reply to <c>show route ... all</c> has a BGP next hop.</summary>
-    public static bool HasNextHop(string routes) => NextHopAttribute().IsMatch(routes);
+    /// <summary>True if BIRD would send the route in a reply to <c>show route ... export ... all</c>. A filter's next
+    /// hop replaces that of the channel, and must not be the neighbor itself.</summary>
+    public static bool HasNextHop(string routes, BgpSession session, AddressFamily family) =>
+        NextHopAttribute().Match(routes) is { Success: true, Groups: [_, { Value: var hop }] }
+            ? IsUsable(hop, session.Address) : !session.WithoutNextHop.Contains(family);
 
     /// <summary>True if this version of BIRD does not know the command.</summary>
     public static bool IsSyntaxError(string reply) => reply.Contains("\n9001 ", StringComparison.Ordinal);
+
+    // An IPv6 next hop can be a global and a link-local address, and the second is enough.
+    private static bool IsUsable(string nextHop, string neighbor) =>
+        nextHop is not ("::" or "0.0.0.0") && nextHop.Split(' ')[0] != neighbor;
 
     private static List<AddressFamily> Families(string protocol, bool isUp) =>
     [
@@ -65,10 +73,10 @@ internal static partial class BirdReplies
     [GeneratedRegex(@"Channel ipv([46])\n +State: +(\w+)")]
     private static partial Regex Channel();
 
-    [GeneratedRegex(@"BGP Next hop: +(::|0\.0\.0\.0)\n")]
-    private static partial Regex MissingNextHop();
+    [GeneratedRegex(@"BGP Next hop: +(.*)")]
+    private static partial Regex ChannelNextHop();
 
-    [GeneratedRegex(@"\t(BGP\.|bgp_)next_hop: ")]
+    [GeneratedRegex(@"\t(?:BGP\.|bgp_)next_hop: (.*)")]
     private static partial Regex NextHopAttribute();
 
     [GeneratedRegex(@"\tdev \S")]

@@ -79,6 +79,11 @@ public static class RoutedAddressRules
             && (last.Interval > TimeSpan.Zero || state.Attributes.FindFirst(OutageAttribute)?.Value != "none"
                 || !MaintenanceRules.IsUnmanaged(cib, resource, node)));
 
+    /// <summary>True unless the node lacks a BGP session, or has failed to export an address.</summary>
+    public static bool HasNoKnownFault(Cib cib, string node) => !(cib.Status.Find(node)?.Attributes ?? [])
+        .SelectMany(set => set.Values).Any(pair => pair is { Name: OutageAttribute, Value: not (null or "none") }
+            || pair.Name.StartsWith(UnexportedPrefix, StringComparison.Ordinal));
+
     /// <summary>Returns the cause in a message about a missing advertisement, and any other message unchanged. A holder
     /// reports the same cause twice: for its address and for its sessions.</summary>
     public static string CauseOf(string message) =>
@@ -93,5 +98,5 @@ public static class RoutedAddressRules
             : state.Sessions.FirstOrDefault(one => one.WithoutNextHop.Contains(address.AddressFamily)) is { } session
                 ? $"BIRD has no next hop for it on the session {SafeText.Of(session.Name)}; set 'next hop address' in the session's {NameOf(address.AddressFamily)} channel"
             : $"{state.Daemon} does not export the route for this address to any BGP peer; configure {state.Daemon} as in /usr/share/doc/ha/docs/routed-addresses.md"
-                + (state.Daemon == "FRR" ? ", and check that the address is not on lo" : ", and check its export limits"));
+                + (state.Daemon == "FRR" ? ", and check that the address is not on lo" : ", and check its export limits and next hop"));
 }

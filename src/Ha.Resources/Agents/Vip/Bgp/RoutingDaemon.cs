@@ -76,9 +76,9 @@ internal sealed class RoutingDaemon : IRoutingDaemon
         BgpSession session, AddressFamily family, string prefix, CancellationToken cancel)
     {
         async Task<string> Show(string mode) => await AskBird($"show route {prefix} {mode} '{session.Name}' all", cancel) ?? "";
-        var exported = await Show("exported");
-        return BirdReplies.HasOwnRoute(BirdReplies.IsSyntaxError(exported) ? await Show("export") : exported)
-            && (!session.WithoutNextHop.Contains(family) || BirdReplies.HasNextHop(await Show("export")));
+        var (exported, filtered) = (await Show("exported"), await Show("export"));
+        return BirdReplies.HasOwnRoute(BirdReplies.IsSyntaxError(exported) ? filtered : exported)
+            && BirdReplies.HasNextHop(filtered, session, family);
     }
 
     // A command ends with a zero byte, and a reply with three zero bytes and a status byte.
