@@ -108,8 +108,7 @@ internal static class BalancerView
 
     private static string MoveAdvice(Cib cib, BalancerReport director, List<BalancerReport> reports) =>
         reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0
-            && cib.Status.Find(other.Node)?.Attributes.EffectiveValue(RoutedAddressRules.OutageAttribute) is null or "none")
-            is { } better
+            && RoutedAddressRules.HasNoKnownFault(cib, other.Node)) is { } better
             ? $" The balancer on {better.Node} has servers in service. Repair {director.Node}, or move the virtual IP with 'ha move {AddressOf(cib, director)} --to {better.Node}'." : "";
 
     private static bool HasNoServer(BalancerReport report) =>

@@ -48,6 +48,8 @@ internal static class DirectorPlacement
             node.HistoryOf(id) is { } history ? ActivityChecks.Of(history) : Activity.Stopped;
         static string? StateOf(NodeState node, string balancer) => ActivityOf(node, balancer) == Activity.Stopped
             ? null : node.Attributes.EffectiveValue(DirectorReadiness.AttributeOf(balancer));
+        bool IsDrained(NodeState node) => cib.Configuration.Nodes.Any(
+            one => one.Name == node.Name && BooleanText.IsTrue(one.Attributes.EffectiveValue("standby")));
         var nodes = cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true })
             .OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
         var usable = balancers.FindAll(id => nodes.Select(node => StateOf(node, id)).OfType<string>().Distinct()
@@ -55,7 +57,7 @@ internal static class DirectorPlacement
         var addresses = ResourceTree.PrimitivesOutsideBundles(top).Select(cib.Configuration.WithTemplate).ToList();
         return nodes.ConvertAll(node => new Director(
             node.Name, addresses.Exists(one => ActivityOf(node, one.Id) == Activity.Started),
-            addresses.TrueForAll(one => RoutedAddressPlacement.IsAdvertised(node, one)),
+            !IsDrained(node) && addresses.TrueForAll(one => RoutedAddressPlacement.IsAdvertised(node, one)),
             (usable.Count > 0 ? usable : balancers).ConvertAll(id => StateOf(node, id))));
     }
 
@@ -126,6 +128,7 @@ internal static class DirectorPlacement
         return tied;
     }
 
+    /// <param name="IsAdvertised">True if the node advertises the address, and is not drained.</param>
     /// <param name="States">The <see cref="DirectorReadiness"/> of each balancer of the address; null where it does not
     /// run or has not reported.</param>
     private sealed record Director(string Node, bool IsHolder, bool IsAdvertised, List<string?> States);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Ha.Api.Views;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node;
@@ -69,6 +70,8 @@ public sealed class DirectorTests
         _world.Apply(new CibChange.SetAttribute("n3", RoutedAddressRules.SessionAttribute, "ipv4", false, ""));
         Assert.Equal("n1 n2 n3", HoldersAfter("no-servers no-servers changing"));
         Assert.Equal("n2 n3", HoldersAfter("no-servers changing ready"));
+        Assert.Equal("n3", HoldersAfter("no-servers no-servers ready"));
+        Assert.Empty(PreviewView.StoppedByDrain(_world.Cib, new CibChange.SetAttribute("n3", "standby", "on", true, ""), _world.Now));
         Assert.Equal("n1 n2 n3", HoldersAfter("ready ready ready"));
         _world.Do($"answer monitor vip on n3 rc {OcfExit.Degraded}", "");
         _world.Do("pass 10", "");
