@@ -159,12 +159,14 @@ internal static class KeepalivedServerCheck
             file.Lose(statement, "was skipped, because an HTTP check tests only the status code; to test the content, use a script");
         }
 
+        // Unlike other settings, status_code lines add up.
+        var codes = url.Block!.Where(one => one.Name == "status_code").SelectMany(one => one.Words.Skip(1)).ToList();
         return
         [
             ("http", HoconWriter.Text(Last(url, "path")!.Value)),
             ("tls", checker.Name == "SSL_GET" ? HoconWriter.Text("true") : null),
             ("host", (Last(url, "virtualhost") ?? host) is { } name ? HoconWriter.Text(name.Value) : null),
-            ("status", Last(url, "status_code") is { } codes ? KeepalivedFile.Texts(codes.Words.Skip(1)) : null),
+            ("status", codes.Count > 0 ? KeepalivedFile.Texts(codes) : null),
         ];
     }
 

@@ -9,6 +9,8 @@ namespace Ha.Vrrp.Keepalived;
 /// <summary>Converts a virtual_server block to balancers. Source: keepalived.conf(5).</summary>
 internal static class KeepalivedVirtualServer
 {
+    private const int FtpPort = 21;
+
     // These have no effect here: they tune logging, SNMP or the start of checks, or ask for what always happens.
     private static readonly string[] s_harmless =
     [
@@ -45,6 +47,11 @@ internal static class KeepalivedVirtualServer
         if (services.Count > 0 && file.Balancers.Count == 0)
         {
             file.Note(block, "traffic no longer passes this host's input chain, as it did with IPVS; if firewall rules there restrict the clients, move them to a prerouting chain with priority raw");
+        }
+
+        if (method == "NAT" && transport == "tcp" && services.Exists(listen => listen.Port == FtpPort))
+        {
+            file.Lose(block, $"{TitleOf(block)} balances only FTP's control connections, because ha has no counterpart of the module ip_vs_ftp; let clients open their data connections to the servers directly");
         }
 
         var settings = services.Count == 0 ? [] : SettingsOf(file, block, method);

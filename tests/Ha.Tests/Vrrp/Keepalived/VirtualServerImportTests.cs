@@ -214,6 +214,17 @@ public sealed class VirtualServerImportTests
         Assert.Equal(isPreferred, result.Text.Contains("preferred_lft forever", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Status_codes_on_several_lines_add_up() => Assert.Contains(
+        "status = [200, 302]",
+        Import("virtual_server 192.0.2.100 80 { ; real_server 192.0.2.21 { ; HTTP_GET { ; url { ; path / ; status_code 200 ; status_code 302 ; } ; } ; } ; }").Text,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void FTP_through_NAT_is_a_problem() => Assert.Contains(
+        "ip_vs_ftp", Assert.Single(Import("virtual_server 192.0.2.100 21 { ; protocol TCP ; real_server 192.0.2.21 { ; } ; }").Problems),
+        StringComparison.Ordinal);
+
     private static IEnumerable<string> Listens(KeepalivedResult result) => result.Text.Split('\n')
         .Select(line => line.Trim()).Where(line => line.StartsWith("listen", StringComparison.Ordinal));
 
