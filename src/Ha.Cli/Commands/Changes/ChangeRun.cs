@@ -251,10 +251,11 @@ internal static class ChangeRun
             }
         }
 
+        var after = cancel.IsCancellationRequested ? "" : $" after {wait.TotalSeconds:0.###} s";
         return (null, new ErrorReply
         {
             Code = ExitCode.TimedOut,
-            Text = $"The change is still in progress after {wait.TotalSeconds:0.###} s, and the cluster continues with it. Run 'ha status' or 'ha events -f' to follow it.",
+            Text = $"The change is still in progress{after}, and the cluster continues with it. Run 'ha status' or 'ha events -f' to follow it.",
         });
     }
 }
