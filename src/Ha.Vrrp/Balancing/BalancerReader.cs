@@ -163,7 +163,7 @@ internal static class BalancerReader
             ? null : TargetOf(scope, "address", balancer, targets);
         var server = new Server(
             name, target, InRange(scope, "weight", 0, ushort.MaxValue) ?? 1,
-            scope.Object("check") is { } check ? CheckOf(check) : balancer.Check);
+            scope.Object("check") is { } check ? CheckOf(check, balancer.Check) : balancer.Check);
         scope.RejectUnknownKeys(BalancerSchema.Server);
         return server;
     }
@@ -202,16 +202,19 @@ internal static class BalancerReader
         return target;
     }
 
-    private static ServerCheck? CheckOf(FileScope scope)
+    // A server's check without http or command only adjusts the balancer's check.
+    private static ServerCheck? CheckOf(FileScope scope, ServerCheck? inherited = null)
     {
-        var (defaults, command, address) = (new ServerCheck(), scope.Texts("command"), scope.Text("address"));
+        var (command, address) = (scope.Texts("command"), scope.Text("address"));
+        var defaults = (scope.Raw("http") is null or HoconScalar { IsNull: true } && command.IsEmpty ? inherited : null)
+            ?? new ServerCheck();
         var check = new ServerCheck
         {
-            Http = HttpOf(scope),
-            Command = command,
-            User = AccountOf(scope, "user"),
-            Address = address is null ? null : EndpointText.Address(address),
-            Port = InRange(scope, "port", 1, ushort.MaxValue),
+            Http = HttpOf(scope, defaults.Http),
+            Command = command.IsEmpty ? defaults.Command : command,
+            User = AccountOf(scope, "user") is [_, ..] user ? user : defaults.User,
+            Address = address is null ? defaults.Address : EndpointText.Address(address),
+            Port = InRange(scope, "port", 1, ushort.MaxValue) ?? defaults.Port,
             Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(100), s_day)
                 ?? (command.IsEmpty ? defaults.Interval : TimeSpan.FromSeconds(1)),
             Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)) ?? defaults.Timeout,
@@ -237,9 +240,10 @@ internal static class BalancerReader
         return isEnabled ? check : null;
     }
 
-    private static HttpProbe? HttpOf(FileScope scope)
+    private static HttpProbe? HttpOf(FileScope scope, HttpProbe? inherited)
     {
-        var (path, host, isTls) = (scope.Text("http"), scope.Text("host") ?? "", scope.Boolean("tls") ?? false);
+        var (path, host) = (scope.Text("http") ?? inherited?.Path, scope.Text("host") ?? inherited?.Host ?? "");
+        var isTls = scope.Boolean("tls") ?? inherited?.IsTls ?? false;
         var statuses = scope.Texts("status").Select(text => StatusOf(scope, text)).ToValueList();
         if (path is null)
         {
@@ -261,7 +265,8 @@ internal static class BalancerReader
             ReportInvalid(scope, "host", host, "write a host name in ASCII, without spaces");
         }
 
-        return new HttpProbe(path, host, isTls, statuses.IsEmpty ? HttpProbe.Successful : statuses);
+        return new HttpProbe(
+            path, host, isTls, statuses.IsEmpty ? inherited?.Statuses ?? HttpProbe.Successful : statuses);
     }
 
     private static (int First, int Last) StatusOf(FileScope scope, string text)

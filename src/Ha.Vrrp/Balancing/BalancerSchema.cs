@@ -29,7 +29,8 @@ internal static class BalancerSchema
     [
         Of("address", ValueKind.Text, "", "The server's address, as ADDRESS or ADDRESS:PORT; required"),
         Of("weight", ValueKind.Integer, "1", "The server's share of new connections, 0 to 65535; with 0 it gets none"),
-        Of("check", ValueKind.Object, "", "Health check of this backend server; it overrides the balancer's 'check' and accepts the same settings"),
+        Of("check", ValueKind.Object, "", "Health check of this backend server, with the same settings as the balancer's 'check'. "
+            + "With 'http' or 'command', it replaces that check; otherwise it changes only the settings that it lists"),
     ]);
 
     public static SchemaSection Check { get; } = new("balancers.ID.check", "A backend server's health check. If neither of the settings 'http' and 'command' is set, the check opens a TCP connection",

@@ -21,6 +21,18 @@ public sealed class BalancerFileTests
         return Assert.Single(VrrpConfigResolver.Of(section, "any", null).Plan!.Balancers);
     }
 
+    [Theory]
+    [InlineData("timeout = 3s", "/up", 81)]
+    [InlineData("host = a.test, tls = true, status = [302]", "/up", 81)]
+    [InlineData("port = 82", "/up", 82)]
+    [InlineData("http = /own", "/own", null)]
+    [InlineData("command = [/bin/true]", null, null)]
+    public void A_server_adjusts_the_check_of_its_balancer_unless_it_has_its_own(string own, string? path, int? port)
+    {
+        var check = Read($"check {{ http = /up, port = 81 }}, servers.a.check {{ {own} }}").Servers[0].Check!;
+        Assert.Equal((path, port), (check.Http?.Path, check.Port));
+    }
+
     [Fact]
     public void A_key_that_starts_with_an_underscore_is_a_variable()
     {
