@@ -65,6 +65,12 @@ internal sealed class BalancerRunner(
     /// <summary>Returns whether an address is announced by BGP.</summary>
     public Func<IPAddress, bool> IsRouted { get; init; } = static _ => false;
 
+    /// <summary>Returns whether another director, or an earlier runner, has forwarded a reply of the service.</summary>
+    public Func<Balancer, bool> HasRepliedElsewhere { get; init; } = static _ => false;
+
+    /// <summary>The listen address if the service is known to send UDP replies; otherwise null.</summary>
+    public string? ReplyingService { get; private set; }
+
     /// <summary>Finds the tables of removed balancers.</summary>
     public required StrayTables Strays { get; init; }
 
@@ -178,6 +184,7 @@ internal sealed class BalancerRunner(
         var problem = address.Problem(balancer, shown, IsRouted(balancer.Listen.Address));
         problem = problem.Length > 0 ? problem : DirectorAddress.SourceProblem(balancer, shown, DirectorHost.SourceFor);
         _availability = ServerAvailability.After(_availability, servers[..candidates.Count], now);
+        _traffic = _traffic with { HasReplied = _traffic.HasReplied || HasRepliedElsewhere(balancer) };
         if (address.IsActive && _installed is not null)
         {
             var counters = Nftables.Counters(_installed.Table);
@@ -196,6 +203,7 @@ internal sealed class BalancerRunner(
                     one.State.ToString().ToLowerInvariant(), one.Reason)),
             ]);
         LogChanges(report);
+        ReplyingService = _traffic.HasReplied ? balancer.ListenText : null;
         _report = report;
         Updated(_availability.HasServers);
     }

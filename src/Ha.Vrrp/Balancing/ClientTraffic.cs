@@ -9,16 +9,23 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
 
     public static ClientTraffic None => new([]);
 
+    /// <summary>True once a UDP server has replied through any director. It outlasts the table's counters.</summary>
+    public bool HasReplied { get; init; }
+
     /// <summary>Returns the state after a reading of the table's counters. A failed reading changes nothing.</summary>
     public ClientTraffic After(
         Balancer balancer, List<ServerStatus> servers, Dictionary<string, long> counters, TimeSpan now)
     {
-        var expectsReplies = balancer.ExpectsReplies ?? counters.GetValueOrDefault(TrafficPath.AnyReplyCounter) > 0;
+        var hasReplied = HasReplied || counters.GetValueOrDefault(TrafficPath.AnyReplyCounter) > 0;
+        var expectsReplies = balancer.ExpectsReplies ?? hasReplied;
         return counters.Count == 0 ? this : new ClientTraffic(servers
             .SelectMany(PathsOf).Where(path => expectsReplies || !path.NeedsReplies)
             .Distinct().Where(path => counters.ContainsKey(path.Entered) && counters.ContainsKey(path.Passed))
             .ToDictionary(path => path, path => DroppedConnections.After(
-                Paths.GetValueOrDefault(path), counters[path.Entered], counters[path.Passed], now)));
+                Paths.GetValueOrDefault(path), counters[path.Entered], counters[path.Passed], now)))
+        {
+            HasReplied = hasReplied,
+        };
     }
 
     /// <summary>Returns the problem, which is empty if there is none, and the servers' states to report. The rules keep
@@ -65,7 +72,8 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
             "the last UDP requests to a backend server got no reply; check that the service runs there, and that this host's firewall accepts the replies" + ReturnRouteHint(balancer))
         : (
             "its clients cannot connect through the load balancer",
-            status.IsLocal ? LocalProblem(balancer) : RemoteProblem(balancer));
+            (status.Server.Check is null ? "a backend server without a health check may not be running; if it is, " : "")
+                + (status.IsLocal ? LocalProblem(balancer) : RemoteProblem(balancer)));
 
     private static string ArrivalProblem(Balancer balancer) =>
         "the last new connections from clients arrived on this host, but did not reach the balancer's rules; check that its firewall does not drop them in a prerouting chain, for example with a reverse path filter"

@@ -29,12 +29,17 @@ internal sealed class ClusterBalancer : IAsyncDisposable
         {
             Updated = _ => _updates.Writer.TryWrite(true),
             IsRouted = address => BalancerSection.IsRouted(context.Committed().Configuration, address),
+            HasRepliedElsewhere = balancer => balancer.IsUdp && context.Committed().Status.Nodes
+                .Any(node => node.Attributes.EffectiveValue(RepliesAttribute) == balancer.ListenText),
             Strays = new StrayTables(isStray, context.Time),
         };
         _loops = Task.WhenAll(Task.Run(Follow), Task.Run(Publish));
     }
 
     public BalancerRunner Runner { get; }
+
+    // Every node copies this attribute, and a stop leaves it, so it outlasts a failover and a restart.
+    private string RepliesAttribute => $"#replying-{_id}";
 
     /// <summary>Publishes the readiness now, so that a failback follows the balancer's start without a gap in which the
     /// cluster seems settled.</summary>
@@ -79,6 +84,7 @@ internal sealed class ClusterBalancer : IAsyncDisposable
         {
             await _updates.Reader.ReadAsync(_end.Token);
             var isReported = await Set(BalancerReport.AttributeOf(_id), Runner.Report?.ToText(), _end.Token);
+            isReported |= await Set(RepliesAttribute, Runner.ReplyingService, _end.Token);
             if (await Set(DirectorReadiness.AttributeOf(_id), Runner.Readiness, _end.Token) || isReported)
             {
                 await Task.Delay(s_publishPause, _context.Time, _end.Token);

@@ -58,6 +58,9 @@ internal sealed class Ruleset
     private const string Handshakes = "handshakes";
     private const int HandshakeSeconds = 150;
 
+    // How many of them NAT records in a second. The limit bounds the cost, and keeps the set from filling.
+    private const int SampledHandshakes = 800;
+
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
 
@@ -257,13 +260,7 @@ internal sealed class Ruleset
         if (!_balancer.IsUdp)
         {
             Rule(Last("postrouting"), $"{SynAck} {OriginallyOurs} oif != lo goto connected");
-            foreach (var status in _servers.DistinctBy(status => status.IsLocal))
-            {
-                Rule(
-                    Last(status.IsLocal ? "input" : "postrouting"),
-                    $"ct direction original tcp flags & syn == 0 {OriginallyOurs} iif != lo iif != 0 {Count(TrafficPath.HandshakeWith(status).Passed)}");
-            }
-
+            CountNatHandshakes();
             return;
         }
 
@@ -280,6 +277,21 @@ internal sealed class Ruleset
         CountByServer("replied", server => TrafficPath.ReplyOf(server).Passed);
         Rule(Last("prerouting"), $"{reply} {Count(TrafficPath.AnyReplyCounter)}");
         Rule(Last("postrouting"), $"{reply} oif != lo {Count(TrafficPath.AnyReplyCounter)} goto replied");
+    }
+
+    // Only the first packet after a SYN counts, so that open connections cannot hide the failure of new ones.
+    private void CountNatHandshakes()
+    {
+        var client = $"ct original {Ip} saddr . ct original proto-src";
+        Set(Handshakes, $"{AddressType} . inet_service", keepsElements: true);
+        Rule("choose", $"{Attempt} limit rate {SampledHandshakes}/second burst {SampledHandshakes} packets update @{Handshakes} {{ {Flow} timeout {HandshakeSeconds}s }}");
+        foreach (var status in _servers.DistinctBy(status => status.IsLocal))
+        {
+            Rule(
+                Last(status.IsLocal ? "input" : "postrouting"),
+                $"ct direction original tcp flags & syn == 0 {OriginallyOurs} {client} @{Handshakes} iif != lo iif != 0 "
+                + $"delete @{Handshakes} {{ {client} }} {Count(TrafficPath.HandshakeWith(status).Passed)}");
+        }
     }
 
     private void CountByServer(string chain, Func<Server, string> counterOf)

@@ -62,6 +62,11 @@ internal sealed class ServerWatch : IAsyncDisposable
         }
     }
 
+    // A check of another address or port does not show that the server itself is lost.
+    private async Task<bool> IsHostUp(IPEndPoint silent, TimeSpan timeout) =>
+        await NetworkProbe.AnswersPing(Server.Target!.Address, timeout, _end.Token) || (!silent.Equals(Server.Target)
+            && !(await NetworkProbe.Run(Server.Target, null, timeout, _end.Token)).IsUnreachable);
+
     private async Task Repeat(string balancer, ServerCheck check, TimeProvider time, Action changed)
     {
         var target = new IPEndPoint(check.Address ?? Server.Target!.Address, check.Port ?? Server.Target!.Port);
@@ -97,8 +102,7 @@ internal sealed class ServerWatch : IAsyncDisposable
                 {
                     // The ping delays only the reset of open connections, not the removal of the server.
                     Publish(health with { Silent = 0 });
-                    health = await NetworkProbe.AnswersPing(target.Address, check.Timeout, _end.Token)
-                        ? _health! : health;
+                    health = await IsHostUp(target, check.Timeout) ? _health! : health;
                 }
 
                 Publish(health);

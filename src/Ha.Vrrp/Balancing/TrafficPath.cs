@@ -28,7 +28,7 @@ internal sealed record TrafficPath(string Entered, string Passed)
     public static TrafficPath ConnectionTo(Server server) =>
         new(Ruleset.NameOf("started", server), Ruleset.NameOf("connected", server));
 
-    /// <summary>With TCP and NAT, returns the path from the choice of a server to any later packet of a client that has
+    /// <summary>With TCP and NAT, returns the path from the choice of a server to the client's next packet that has
     /// passed the firewall. All servers on other hosts share that counter, which keeps the work for each packet
     /// constant.</summary>
     public static TrafficPath HandshakeWith(ServerStatus status) =>

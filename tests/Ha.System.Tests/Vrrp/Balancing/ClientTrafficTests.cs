@@ -356,6 +356,52 @@ public sealed class ClientTrafficTests : IDisposable
         await Eventually.EqualAsync("a", flow.Server, () => Lan.Logs);
     }
 
+    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [InlineData(false, 21)]
+    [InlineData(true, 21)]
+    [InlineData(false, 2)]
+    public async Task An_open_connection_does_not_hide_lost_replies_to_new_ones(bool isIpv6, int server)
+    {
+        await Lan.Create();
+        var (director, listen) = (await Lan.Director("d", 2, hasStaticAddress: true), new IPEndPoint(AddressOf(Vip, isIpv6), 80));
+        var host = server == 2 ? director : await Lan.Server("a", server);
+        Lan.Serve(host, new IPEndPoint(AddressOf(server, isIpv6), 80));
+        Lan.StartService(director, $$"""
+            balancers.web { listen = "{{listen}}", check.timeout = 1m, servers.a.address = "{{AddressOf(server, isIpv6)}}" }
+            """);
+        await Lan.Shows(director, "web", "a=in");
+        using var flow = await Lan.Open(listen, "full-nat");
+        await Lan.Client.Run("nft 'add table inet f; add chain inet f c { type filter hook input priority 0; }; add rule inet f c tcp flags syn drop'");
+        await AttemptUntilReported(director, listen, "tcp", "cannot connect", async () => Assert.Equal(host.Name, await flow.Server()));
+        await Lan.Client.Run("nft delete table inet f");
+        Assert.Equal([host.Name], await Lan.Sample(1, listen, "full-nat"));
+        await Lan.Shows(director, "web", "a=in");
+    }
+
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    public async Task A_silent_check_address_resets_no_connection_of_a_server_that_answers()
+    {
+        await Lan.Create();
+        var (director, server) = (await Lan.Director("d", 2, hasStaticAddress: true), await Lan.Server("a", 21));
+        var other = await Lan.Server("b", 22);
+        Array.ForEach([server, other], host => Lan.Serve(host, new IPEndPoint(IPAddress.Any, 80)));
+        await server.Run("ip addr add 10.66.0.77/24 dev e0; echo 1 > /proc/sys/net/ipv4/icmp_echo_ignore_all");
+        Lan.StartService(director, """
+            balancers.web { listen = "10.66.0.100:80", servers.a { address = 10.66.0.21, check.address = 10.66.0.77 } }
+            balancers.other { listen = "10.66.0.100:81", servers.b.address = "10.66.0.22:80" }
+            """);
+        await Lan.Shows(director, "web", "a=in");
+        await Lan.Shows(director, "other", "b=in");
+        using var flow = await Lan.Open(new IPEndPoint(AddressOf(Vip), 80), "full-nat");
+
+        // The check of a fails first, so its host has been tested by the time that b is unreachable.
+        await server.Run("ip addr del 10.66.0.77/24 dev e0");
+        await Lan.Shows(director, "web", "a=failing");
+        await Lan.Unplug(other);
+        await Lan.Shows(director, "other", "b=unreachable");
+        Assert.Equal(("a=failing", "a"), (await Lan.States(director, "web"), await flow.Server()));
+    }
+
     private static string UdpBalancer(string forward) =>
         $$"""balancers.web { listen = "10.66.0.100:80/udp", forward = {{forward}}, servers.a.address = 10.66.0.21 }""";
 

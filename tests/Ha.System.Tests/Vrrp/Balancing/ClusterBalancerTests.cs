@@ -121,6 +121,33 @@ public sealed class ClusterBalancerTests
         Assert.Matches("(?i)stop of vip", cluster.Hosts[1].Log);
     }
 
+    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    public async Task Missing_UDP_replies_are_still_reported_after_a_restart_and_a_move()
+    {
+        using var cluster = new Cluster();
+        await cluster.Create(2, """
+            cluster { name = t, properties.fencing-enabled = false }
+            resources.vip { agent = "ha:vip", params { ip = 10.66.0.100, cidr_netmask = 24, nic = e0 } }
+            constraints.location.first { rsc = vip, node = n1, score = INFINITY }
+            balancers.web { listen = "10.66.0.100:80/udp", servers.a.address = 10.66.0.30 }
+            """);
+        var service = cluster.Lan.Serve(await cluster.Lan.Server("a", 30), new IPEndPoint(TestLan.AddressOf(30), 80), isUdp: true);
+        await Task.WhenAll(cluster.Hosts.Select(host => host.Run("echo 1 > /proc/sys/net/ipv4/ip_forward")));
+        await cluster.Shows("a=in");
+        using var flow = await cluster.Lan.Open(s_web, "direct", isUdp: true);
+        Assert.Equal("a", await flow.Server());
+        service.Dispose();
+        Task IsReportedBy(string node) => Eventually.TrueAsync(async () =>
+        {
+            await cluster.Lan.Client.Run("bash -c 'echo > /dev/udp/10.66.0.100/80'");
+            return (await cluster.Ha("status")).Contains($"web on {node}: the last UDP requests", StringComparison.Ordinal);
+        });
+        await IsReportedBy("n1");
+        await cluster.Ha("restart web --wait 2m");
+        await cluster.Ha("node drain n1 --wait 2m");
+        await IsReportedBy("n2");
+    }
+
     // Each host has the address on lo, which the router must not take for its own.
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
     public async Task A_virtual_router_stops_cleanly_on_a_server_of_direct_routing()
