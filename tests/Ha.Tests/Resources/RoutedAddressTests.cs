@@ -115,6 +115,14 @@ public sealed class RoutedAddressTests
         Assert.Equal((true, false, !isMissing), (IsSent("BGP.next_hop: fd00:1::11"), IsSent("BGP.next_hop: fd00:1::1"), IsSent("BGP.med: 1")));
     }
 
+    [Theory]
+    [InlineData(true, 4)]
+    [InlineData(false, 18)]
+    public void A_missing_export_fails_a_start_early_if_another_node_can_take_over(bool hasBetter, int seconds) =>
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds),
+            RoutedAddressRules.StartWait(TimeSpan.FromSeconds(20), null, hasBetter, isExportSuspect: true));
+
     [Fact]
     public void A_route_that_FRR_has_queued_is_an_outage_but_no_failure()
     {

@@ -331,6 +331,19 @@ public sealed class ClusterServerTests : IResourceAgents
     }
 
     [Fact]
+    public void Status_suggests_no_move_that_would_break_another_balancer()
+    {
+        Configure($"{File}\nbalancers.mail {{ listen = \"10.0.0.100:25\", servers-of = sites }}");
+        Do("settle");
+        Publish("n1", "drained", "drained");
+        Publish("n2", "in", "in");
+        Assert.Contains("ha move", StatusText.Of(Status()), StringComparison.Ordinal);
+        var mail = new BalancerReport("mail", "n1", "10.0.0.100:25/tcp", "full-nat", true, "", [new("n2", "10.0.0.2:25", 1, "in", "")]);
+        _world.Apply(new CibChange.SetAttribute("n1", BalancerReport.AttributeOf("mail"), mail.ToText(), false, ""));
+        Assert.DoesNotContain("ha move", StatusText.Of(Status()), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_cluster_is_degraded_if_no_director_has_the_address()
     {
         Do("settle");

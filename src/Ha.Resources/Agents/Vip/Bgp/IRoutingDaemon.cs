@@ -62,7 +62,7 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
     public string LostSessions(AddressFamily family) =>
         Sessions.Where(one => one.Configured.Contains(family) && !one.Families.Contains(family))
             .Select(one => SafeText.Of(one.Name)).ToList() is [_, ..] lost
-            ? $"{Daemon} has no established BGP session with {string.Join(", ", lost)}, so some clients may not reach the virtual IP on this node; "
+            ? $"{Daemon} has no established BGP session for {VersionOf(family)} with {string.Join(", ", lost)}, so some clients may not reach the virtual IP on this node; "
                 + Advice + (Peers.Count == 0 ? ", and list the routers that carry client traffic in the parameter peers" : "")
             : "";
 
@@ -71,8 +71,10 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
         Daemon.Length == 0 ? "neither FRR's bgpd nor BIRD answers on this host; start the routing daemon"
         : Peers.Count > 0 && Sessions.Count == 0 ? $"{Daemon} on this host has none of the peers that the parameter peers lists ({SafeText.Of(string.Join(", ", Peers))}); correct the list, or configure the peer"
         : Sessions.Any(session => session.Families.Contains(family)) ? ""
-        : $"{Daemon} has no established BGP session for {(family == AddressFamily.InterNetwork ? "IPv4" : "IPv6")}"
+        : $"{Daemon} has no established BGP session for {VersionOf(family)}"
             + $"{(Peers.Count == 0 ? "" : $" with any of the listed peers ({SafeText.Of(string.Join(", ", Peers))})")}; {Advice}";
+
+    private static string VersionOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "IPv4" : "IPv6";
 }
 
 /// <summary>How far the routing daemon has advertised a route.</summary>

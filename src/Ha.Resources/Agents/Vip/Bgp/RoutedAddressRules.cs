@@ -64,8 +64,16 @@ public static class RoutedAddressRules
     /// <param name="sinceFailure">The time since the address last failed on this node for lack of an advertisement.
     /// The scheduler then restarts it in place first, and that attempt must not prolong the outage.</param>
     /// <param name="hasBetterNode">True if the address could fail over.</param>
-    internal static TimeSpan StartWait(TimeSpan timeout, TimeSpan? sinceFailure, bool hasBetterNode) =>
-        hasBetterNode && sinceFailure < s_recoveryTime && s_restartWait < timeout * 0.9 ? s_restartWait : timeout * 0.9;
+    /// <param name="isExportSuspect">True if the route is not even queued although the session is stable, and another
+    /// node has no failed export. The last node waits the whole time, in case all routing daemons are slow.</param>
+    internal static TimeSpan StartWait(
+        TimeSpan timeout, TimeSpan? sinceFailure, bool hasBetterNode, bool isExportSuspect = false)
+    {
+        var wait = !hasBetterNode ? timeout
+            : sinceFailure < s_recoveryTime ? s_restartWait
+            : isExportSuspect ? timeout / 5 : timeout;
+        return wait < timeout * 0.9 ? wait : timeout * 0.9;
+    }
 
     /// <summary>True if the node holds a routed address that its last monitor found unadvertised.</summary>
     /// <remarks>Maintenance mode deletes the monitors' results and leaves that of an earlier probe. It counts only if

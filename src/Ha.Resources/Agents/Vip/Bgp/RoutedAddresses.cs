@@ -82,8 +82,10 @@ internal sealed class RoutedAddresses(
         {
             var (advertisement, reason) = await Query(vip, cancel);
             var canMove = !IsCloned(request) && HasBetterNode(request, vip.Address);
-            if (advertisement == Advertisement.Sent
-                || time.GetElapsedTime(began) >= RoutedAddressRules.StartWait(request.Timeout, sinceFailure, canMove)
+            var isSuspect = advertisement == Advertisement.None && _sessions.IsStable(vip.Address.AddressFamily)
+                && BetterNodes(request, vip.Address).Any(node => RoutedAddressRules.HasNoKnownFault(committed(), node));
+            var limit = RoutedAddressRules.StartWait(request.Timeout, sinceFailure, canMove, isSuspect);
+            if (advertisement == Advertisement.Sent || time.GetElapsedTime(began) >= limit
                 || (canMove && _sessions.WasLostLongAgo(vip.Address.AddressFamily)))
             {
                 _sessions.RecordStart(
@@ -106,8 +108,10 @@ internal sealed class RoutedAddresses(
     private bool IsCloned(AgentRequest request) =>
         VipParameters.IsCloned(committed().Configuration, InstanceId.ResourceOf(request.ResourceId));
 
-    private bool HasBetterNode(AgentRequest request, IPAddress address) => facts.Members.Any(node => node != facts.Self
-        && !facts.IsUnmanaged(InstanceId.ResourceOf(request.ResourceId), node)
+    private bool HasBetterNode(AgentRequest request, IPAddress address) => BetterNodes(request, address).Any();
+
+    private IEnumerable<string> BetterNodes(AgentRequest request, IPAddress address) => facts.Members.Where(node =>
+        node != facts.Self && !facts.IsUnmanaged(InstanceId.ResourceOf(request.ResourceId), node)
         && !BooleanText.IsTrue(facts.PermanentAttribute(node, "standby"))
         && facts.Attribute(node, RoutedAddressRules.SessionAttribute) is { } families
         && families.Contains(RoutedAddressRules.NameOf(address.AddressFamily), StringComparison.Ordinal));

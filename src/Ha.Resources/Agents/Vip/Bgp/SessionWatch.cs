@@ -33,12 +33,14 @@ internal sealed class SessionWatch(
 
     public bool WasLostLongAgo(AddressFamily family) => HasLasted(family, isUp: false);
 
+    public bool IsStable(AddressFamily family) => HasLasted(family, isUp: true);
+
     public bool WasUnexported(string resource) => _unexported.GetValueOrDefault(resource);
 
     public void RecordProbe(string resource) => _unexported.TryRemove(resource, out _);
 
     public void RecordStart(string resource, AddressFamily family, bool isAdvertised) =>
-        _unexported[resource] = !isAdvertised && (WasUnexported(resource) || HasLasted(family, isUp: true));
+        _unexported[resource] = !isAdvertised && (WasUnexported(resource) || _sessions.GetValueOrDefault(family).IsUp);
 
     public void Dispose() => _end.Cancel();
 
@@ -104,7 +106,7 @@ internal sealed class SessionWatch(
 
         string Families(Func<AddressFamily, bool> matches) => string.Join(' ', routed.Select(one => one.Family)
             .Where(matches).Select(RoutedAddressRules.NameOf).DefaultIfEmpty("none"));
-        attributes[RoutedAddressRules.SessionAttribute] = Families(family => HasLasted(family, isUp: true));
+        attributes[RoutedAddressRules.SessionAttribute] = Families(IsStable);
         attributes[RoutedAddressRules.OutageAttribute] = Families(family => !_sessions[family].IsUp);
         return attributes;
     }
