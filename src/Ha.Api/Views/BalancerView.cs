@@ -108,7 +108,8 @@ internal static class BalancerView
 
     private static string MoveAdvice(Cib cib, BalancerReport director, List<BalancerReport> reports) =>
         reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0
-            && RoutedAddressRules.HasNoKnownFault(cib, other.Node) && !BreaksAnother(cib, director, other.Node)) is { } better
+            && RoutedAddressRules.HasNoKnownFault(cib, other.Node) && !BreaksAnother(cib, director, other.Node))
+            is { } better
             ? $" The balancer on {better.Node} has servers in service. Repair {director.Node}, or move the virtual IP with 'ha move {AddressOf(cib, director)} --to {better.Node}'." : "";
 
     // True if another balancer on the director's address works there, but not on the node.
