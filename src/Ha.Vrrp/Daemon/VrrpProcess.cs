@@ -18,7 +18,10 @@ namespace Ha.Vrrp.Daemon;
 /// the control socket.</summary>
 internal sealed class VrrpProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan s_verifyInterval = TimeSpan.FromMinutes(1);
+    // Every 60th check of the sysctls covers all of them.
+    private const int VerifyRounds = 60;
+
+    private static readonly TimeSpan s_verifyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_eventWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_discardLogInterval = TimeSpan.FromSeconds(10);
 
@@ -233,7 +236,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
 
     private void ProcessEvents()
     {
-        var verifyAt = VrrpLink.Now + (s_verifyInterval.Ticks * 100);
+        var (verifyAt, round) = (VrrpLink.Now + (s_verifyInterval.Ticks * 100), 0L);
         var isPriorityLogged = false;
         while (true)
         {
@@ -257,7 +260,7 @@ internal sealed class VrrpProcess : IAsyncDisposable
             if (VrrpLink.Now > verifyAt)
             {
                 verifyAt = VrrpLink.Now + (s_verifyInterval.Ticks * 100);
-                foreach (var changed in _link.Verify())
+                foreach (var changed in _link.Verify(isComplete: ++round % VerifyRounds == 0))
                 {
                     _log.Write(LogLevel.WarningLevel, "vrrp", changed);
                 }

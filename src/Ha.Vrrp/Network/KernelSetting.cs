@@ -10,6 +10,8 @@ public sealed record KernelSetting(string Path, string Value, string Why);
 /// measurements.</summary>
 public static class RequiredSysctls
 {
+    internal const string GlobalFilter = "net/ipv4/conf/all/rp_filter";
+
     /// <summary>Returns the settings for an interface that carries virtual IPs or is the parent of a macvlan.</summary>
     /// <param name="device">The interface name.</param>
     /// <param name="hasVirtualMac">True if a macvlan with a virtual MAC is attached to it.</param>
@@ -73,6 +75,16 @@ public static class RequiredSysctls
                     .Select(pair => Filter(pair.Key, all)),
                 Filter("all", 0),
             ];
+
+    /// <summary>True if a change of the setting can drop all traffic for a virtual MAC.</summary>
+    public static bool DisablesFilter(KernelSetting setting) =>
+        setting.Value == "0" && setting.Path.EndsWith("/rp_filter", StringComparison.Ordinal);
+
+    /// <summary>Returns the value that a setting needs now. If strict filtering (1) was enabled globally after the
+    /// start, only loose filtering (2) on the macvlan overrides it.</summary>
+    /// <param name="all">The current value of conf/all/rp_filter.</param>
+    public static string ValueOf(KernelSetting setting, int all) =>
+        all == 1 && DisablesFilter(setting) && setting.Path != GlobalFilter ? "2" : setting.Value;
 
     private static KernelSetting Filter(string device, int value) => new(
         $"net/ipv4/conf/{device}/rp_filter", value.ToString(System.Globalization.CultureInfo.InvariantCulture),

@@ -71,20 +71,27 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
         var own = Directory.GetDirectories(directory).Select(path => Path.GetFileName(path))
             .Where(name => name != "all")
             .ToDictionary(name => name, name => NumberOf($"net/ipv4/conf/{name}/rp_filter"), StringComparer.Ordinal);
-        _ = Apply(RequiredSysctls.LiftReversePathFilter(NumberOf("net/ipv4/conf/all/rp_filter"), own));
+        _ = Apply(RequiredSysctls.LiftReversePathFilter(NumberOf(RequiredSysctls.GlobalFilter), own));
     }
 
     /// <summary>Reapplies settings that another program has changed.</summary>
+    /// <param name="isComplete">False to check only the reverse path filters, which is cheap enough to do
+    /// often.</param>
     /// <returns>A message for each such setting.</returns>
-    public IReadOnlyList<string> Verify()
+    public IReadOnlyList<string> Verify(bool isComplete = true)
     {
         var changed = new List<string>();
-        foreach (var setting in _wanted.Values)
+        foreach (var setting in _wanted.Values.Where(one => isComplete || RequiredSysctls.DisablesFilter(one)))
         {
-            if (Read(setting.Path) is { } now && now != setting.Value)
+            var value = !RequiredSysctls.DisablesFilter(setting) ? setting.Value
+                : RequiredSysctls.ValueOf(setting, NumberOf(RequiredSysctls.GlobalFilter));
+
+            // A write that keeps failing is logged only by the complete checks.
+            if (Read(setting.Path) is { } now && now != value && (TryWrite(setting.Path, value) || isComplete))
             {
-                changed.Add($"Sysctl {setting.Path} was changed to {now} by another program or user. Setting it back to {setting.Value} for the virtual routers (VRRP), because {setting.Why}.");
-                _ = TryWrite(setting.Path, setting.Value);
+                changed.Add(value == setting.Value
+                    ? $"Sysctl {setting.Path} was changed to {now} by another program or user. Setting it back to {value} for the virtual routers (VRRP), because {setting.Why}."
+                    : $"Sysctl {RequiredSysctls.GlobalFilter} was changed to 1 by another program or user. Setting {setting.Path} to {value} (loose mode), because strict {setting.Why}.");
             }
         }
 

@@ -175,7 +175,7 @@ public sealed class VrrpLink : IDisposable
 
     /// <summary>Reapplies sysctls that another program has changed.</summary>
     /// <returns>A message for each such setting.</returns>
-    public IReadOnlyList<string> Verify() => _kernel.Verify();
+    public IReadOnlyList<string> Verify(bool isComplete) => _kernel.Verify(isComplete);
 
     /// <summary>Before shutdown, starts a planned handover of every active "free" router and waits until it completes
     /// or times out.</summary>

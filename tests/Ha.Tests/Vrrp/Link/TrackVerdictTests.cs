@@ -88,6 +88,25 @@ public sealed class TrackVerdictTests
         }.Select(item => File.ReadAllText(PathOf(item.Item1, item.Item2)).Trim()));
     }
 
+    [Theory]
+    [InlineData("1", "0 0")]
+    [InlineData("0", "1 2")]
+    public void Strict_filtering_that_is_enabled_later_does_not_apply_to_a_virtual_MAC(string atStart, string expected)
+    {
+        var root = Directory.CreateTempSubdirectory().FullName;
+        string PathOf(string device) => $"{Directory.CreateDirectory($"{root}/net/ipv4/conf/{device}").FullName}/rp_filter";
+        File.WriteAllText(PathOf("all"), atStart);
+        var settings = new KernelSettings(null, root);
+        settings.LiftReversePathFilter();
+        File.WriteAllText(PathOf("mac"), "1");
+        settings.Apply(RequiredSysctls.ForVirtualDevice("mac", isIpv6: false, isRouter: false), isOurDevice: true);
+        File.WriteAllText(PathOf("all"), "1");
+        Assert.Single(settings.Verify(isComplete: false));
+        Assert.Empty(settings.Verify());
+        Assert.Equal(expected, $"{File.ReadAllText(PathOf("all"))} {File.ReadAllText(PathOf("mac"))}");
+        Directory.Delete(root, recursive: true);
+    }
+
     [Fact]
     public void Lateness_is_a_share_of_all_and_makes_a_floor()
     {
