@@ -41,7 +41,7 @@ internal static class DirectorPlacement
             select constraint;
     }
 
-    // A balancer that is in the same state on all nodes, and not ready, is ignored. The address follows the others.
+    // A balancer that is equally unready on all nodes is ignored, so only the address's other balancers rank the nodes.
     private static List<Director> DirectorsOf(Cib cib, Resource top, List<string> balancers)
     {
         static Activity ActivityOf(NodeState node, string id) =>

@@ -147,8 +147,8 @@ public static class RehearsalAdvice
 
         foreach (var resource in subject.Resources.Where(resource => !resource.IsPromoted))
         {
-            var owners = OwnersOf(subject.Configuration, resource.Id);
-            var places = subject.Hosts.Where(host => IsAllowedOn(subject.Configuration, owners, host)).ToList();
+            var places = subject.Hosts.Where(host => LocationBans.IsAllowed(subject.Configuration, resource.Id, host))
+                .ToList();
             if (places.Count == 1)
             {
                 yield return new Advice(
@@ -156,39 +156,6 @@ public static class RehearsalAdvice
                     "Allow the resource to run on a second node by removing a ban or adding a location constraint");
             }
         }
-    }
-
-    private static bool IsAllowedOn(Configuration configuration, HashSet<string> owners, string host)
-    {
-        var about = configuration.Constraints.OfType<LocationConstraint>()
-            .Where(location => location.Resource is { } id && owners.Contains(id) && location.Node is not null
-                && location.Role is null or "Started").ToList();
-        var isOptIn = BooleanText.IsFalse(configuration.Property("symmetric-cluster"));
-        var isBanned = about.Any(location => location.Node == host && IsMinusInfinity(location.Score));
-        return !isBanned && (!isOptIn || about.Any(location => location.Node == host && !IsNegative(location.Score)));
-    }
-
-    private static bool IsMinusInfinity(string? score) => score is "-INFINITY" or "-infinity" or "-1000000";
-
-    private static bool IsNegative(string? score) => score is null || score.StartsWith('-');
-
-    // Returns the resource's ID plus those of its group, clone and tags, because constraints on these apply to the
-    // resource too.
-    private static HashSet<string> OwnersOf(Configuration configuration, string id)
-    {
-        var owners = new HashSet<string>([id], StringComparer.Ordinal);
-        foreach (var resource in configuration.Resources)
-        {
-            var child = resource is Clone clone ? clone.Child : resource;
-            if (child.Id == id || (child is Group group && group.Members.Any(member => member.Id == id)))
-            {
-                owners.Add(resource.Id);
-                owners.Add(child.Id);
-            }
-        }
-
-        owners.UnionWith(configuration.Tags.Where(tag => tag.References.Any(owners.Contains)).Select(tag => tag.Id));
-        return owners;
     }
 
     private static IEnumerable<Advice> Monitors(RehearsalSubject subject)

@@ -126,13 +126,11 @@ public sealed class RoutedAddressTests
     [Fact]
     public void A_route_that_FRR_has_queued_is_an_outage_but_no_failure()
     {
-        const string Sent = """{"advertisedRoutes":{"192.0.2.1/32":{}}}""";
         var sessions = FrrReplies.Sessions("""
             {"10.1.0.1":{"bgpState":"Established","minBtwnAdvertisementRunsTimerMsecs":30000},
              "10.1.0.2":{"bgpState":"Established","minBtwnAdvertisementRunsTimerMsecs":0}}
             """);
         Assert.Equal([true, false], sessions.Select(one => one.DelaysUpdates));
-        Assert.Equal((true, false), (FrrReplies.IsSent(Sent, "192.0.2.1/32"), FrrReplies.IsSent(Sent, "192.0.2.2/32")));
         Assert.Equal(OcfExit.Ok, RoutedAddressRules.ImmediateCode(Advertisement.Queued, isStart: true));
         Assert.Equal(OcfExit.Degraded, RoutedAddressRules.ImmediateCode(Advertisement.Queued, isStart: false));
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 
@@ -29,23 +30,38 @@ internal static class FrrReplies
 
     /// <summary>Parses the reply to <c>show bgp FAMILY unicast PREFIX json</c>. The best path must be the host's own,
     /// because FRR also passes on a route that it has learned from another holder.</summary>
-    public static bool IsAdvertised(string json, IReadOnlyList<BgpSession> sessions)
+    public static bool IsAdvertised(string json, IReadOnlyList<BgpSession> sessions) =>
+        HasAdvertisedPath(json, sessions, "sourced");
+
+    /// <summary>Like <see cref="IsAdvertised"/>, for a route that <c>aggregate-address</c> has created.</summary>
+    public static bool IsAdvertisedAggregate(string json, BgpSession session) =>
+        HasAdvertisedPath(json, [session], "aggregated");
+
+    /// <summary>True if the same reply has a path that this host originates, advertised or not.</summary>
+    public static bool HasOwnPath(string json) => Find(Parse(json), "paths") is { ValueKind: JsonValueKind.Array } paths
+        && paths.EnumerateArray().Any(path => Find(path, "sourced").ValueKind == JsonValueKind.True);
+
+    /// <summary>Returns the networks that contain the address in a reply to <c>show bgp FAMILY unicast neighbors PEER
+    /// advertised-routes json</c>. Unlike a route's own list of peers, it omits a queued update.</summary>
+    public static List<IPNetwork> SentFor(string json, IPAddress address) =>
+    [
+        .. Properties(Find(Parse(json), "advertisedRoutes"))
+            .Select(route => IPNetwork.TryParse(route.Name, out var network) ? network : (IPNetwork?)null)
+            .OfType<IPNetwork>().Where(network => network.Contains(address)),
+    ];
+
+    private static bool HasAdvertisedPath(string json, IReadOnlyList<BgpSession> sessions, string origin)
     {
         bool HasPeer(JsonElement owner) =>
             Properties(Find(owner, "advertisedTo")).Any(peer => sessions.Any(session => session.Name == peer.Name));
         var route = Parse(json);
         return Find(route, "paths") is { ValueKind: JsonValueKind.Array } paths && paths.EnumerateArray().Any(path =>
-            Find(path, "sourced").ValueKind == JsonValueKind.True
+            Find(path, origin).ValueKind == JsonValueKind.True
             && Find(path, "bestpath", "overall").ValueKind == JsonValueKind.True
 
             // The list of peers belongs to the route or to the path, depending on FRR's version.
             && (HasPeer(route) || HasPeer(path)));
     }
-
-    /// <summary>Parses the reply to <c>show bgp FAMILY unicast neighbors PEER advertised-routes json</c>. Unlike the
-    /// route's own list of peers, it omits a queued update.</summary>
-    public static bool IsSent(string json, string prefix) =>
-        Find(Parse(json), "advertisedRoutes", prefix).ValueKind != JsonValueKind.Undefined;
 
     // A family that is activated locally has an update group only if the peer has negotiated it too.
     private static List<AddressFamily> Families(JsonElement neighbor, bool isNegotiated) =>

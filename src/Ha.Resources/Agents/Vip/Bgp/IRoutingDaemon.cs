@@ -84,6 +84,9 @@ internal enum Advertisement
 
     /// <summary>The route will be sent when the advertisement interval ends.</summary>
     Queued,
+
+    /// <summary>FRR sends only an aggregate that covers the route.</summary>
+    Aggregated,
     Sent,
 }
 

@@ -47,7 +47,7 @@ public static class RoutedAddressRules
     /// all.</remarks>
     internal static int? ImmediateCode(Advertisement advertisement, bool isStart) => advertisement switch
     {
-        Advertisement.Sent => OcfExit.Ok,
+        Advertisement.Sent or Advertisement.Aggregated => OcfExit.Ok,
         Advertisement.Queued => isStart ? OcfExit.Ok : OcfExit.Degraded,
         _ => isStart ? OcfExit.Failed : null,
     };
@@ -96,6 +96,11 @@ public static class RoutedAddressRules
     /// reports the same cause twice: for its address and for its sessions.</summary>
     public static string CauseOf(string message) =>
         message.Split([CannotAdvertise, NotAdvertised], 2, StringSplitOptions.None)[^1];
+
+    /// <summary>True if a start need not wait any longer. An aggregate may precede the address's own route, so it
+    /// counts only after a second.</summary>
+    internal static bool EndsStart(Advertisement advertisement, TimeSpan waited) => advertisement == Advertisement.Sent
+        || (advertisement == Advertisement.Aggregated && waited >= s_restartWait);
 
     internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";
 

@@ -53,6 +53,7 @@ internal sealed class RoutedAddresses(
             OperationName.Monitor => await Query(vip, cancel),
             _ => (Advertisement.Sent, ""),
         };
+        _sessions.RecordAggregation(InstanceId.ResourceOf(request.ResourceId), advertisement);
         if (RoutedAddressRules.ImmediateCode(advertisement, request.Action == OperationName.Start) is { } immediate)
         {
             _unadvertisedSince.TryRemove(request.ResourceId, out _);
@@ -85,7 +86,8 @@ internal sealed class RoutedAddresses(
             var isSuspect = advertisement == Advertisement.None && _sessions.IsStable(vip.Address.AddressFamily)
                 && BetterNodes(request, vip.Address).Any(node => RoutedAddressRules.HasNoKnownFault(committed(), node));
             var limit = RoutedAddressRules.StartWait(request.Timeout, sinceFailure, canMove, isSuspect);
-            if (advertisement == Advertisement.Sent || time.GetElapsedTime(began) >= limit
+            var waited = time.GetElapsedTime(began);
+            if (RoutedAddressRules.EndsStart(advertisement, waited) || waited >= limit
                 || (canMove && _sessions.WasLostLongAgo(vip.Address.AddressFamily)))
             {
                 _sessions.RecordStart(
@@ -113,6 +115,7 @@ internal sealed class RoutedAddresses(
     private IEnumerable<string> BetterNodes(AgentRequest request, IPAddress address) => facts.Members.Where(node =>
         node != facts.Self && !facts.IsUnmanaged(InstanceId.ResourceOf(request.ResourceId), node)
         && !BooleanText.IsTrue(facts.PermanentAttribute(node, "standby"))
+        && !LocationBans.IsBanned(committed(), InstanceId.ResourceOf(request.ResourceId), node)
         && facts.Attribute(node, RoutedAddressRules.SessionAttribute) is { } families
         && families.Contains(RoutedAddressRules.NameOf(address.AddressFamily), StringComparison.Ordinal));
 }

@@ -30,56 +30,9 @@ internal sealed class RoutingDaemon : IRoutingDaemon
             : frr;
     }
 
-    public async Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel)
-    {
-        var (family, prefix) = address.AddressFamily == AddressFamily.InterNetwork
-            ? ("ipv4", $"{address}/32") : ("ipv6", $"{address}/128");
-        if (state.Daemon == "FRR")
-        {
-            return await OfFrr(state.Sessions, family, prefix, cancel);
-        }
-
-        foreach (var session in state.Sessions.Where(one => one.Families.Contains(address.AddressFamily)))
-        {
-            if (await IsSentByBird(session, address.AddressFamily, prefix, cancel))
-            {
-                return Advertisement.Sent;
-            }
-        }
-
-        return Advertisement.None;
-    }
-
-    private static async Task<Advertisement> OfFrr(
-        IReadOnlyList<BgpSession> sessions, string family, string prefix, CancellationToken cancel)
-    {
-        var route = await AskFrr($"show bgp {family} unicast {prefix} json", cancel) ?? "";
-        var result = Advertisement.None;
-        foreach (var session in sessions.Where(one => FrrReplies.IsAdvertised(route, [one])))
-        {
-            // A list that is too long to read is no evidence of a delay.
-            var command = $"show bgp {family} unicast neighbors {session.Name} advertised-routes json";
-            if (!session.DelaysUpdates || await AskFrr(command, cancel) is not { } sent
-                || FrrReplies.IsSent(sent, prefix))
-            {
-                return Advertisement.Sent;
-            }
-
-            result = Advertisement.Queued;
-        }
-
-        return result;
-    }
-
-    // "exported" lists what BIRD has passed to the session. "export" only runs the filter, and ignores export limits.
-    private static async Task<bool> IsSentByBird(
-        BgpSession session, AddressFamily family, string prefix, CancellationToken cancel)
-    {
-        async Task<string> Show(string mode) => await AskBird($"show route {prefix} {mode} '{session.Name}' all", cancel) ?? "";
-        var (exported, filtered) = (await Show("exported"), await Show("export"));
-        return BirdReplies.HasOwnRoute(BirdReplies.IsSyntaxError(exported) ? filtered : exported)
-            && BirdReplies.HasNextHop(filtered, session, family);
-    }
+    public Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel) =>
+        state.Daemon == "FRR" ? AdvertisementRules.OfFrr(state.Sessions, address, command => AskFrr(command, cancel))
+            : AdvertisementRules.OfBird(state.Sessions, address, command => AskBird(command, cancel));
 
     // A command ends with a zero byte, and a reply with three zero bytes and a status byte.
     private static async Task<string?> AskFrr(string command, CancellationToken cancel) =>

@@ -21,6 +21,7 @@ internal sealed class SessionWatch(
     // The resources whose last start was not advertised despite a session. The expiry of that failure shows no
     // repair, so they stay until a cleanup causes a probe.
     private readonly ConcurrentDictionary<string, bool> _unexported = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _aggregated = new(StringComparer.Ordinal);
     private int _isStarted;
 
     public void Start()
@@ -41,6 +42,9 @@ internal sealed class SessionWatch(
 
     public void RecordStart(string resource, AddressFamily family, bool isAdvertised) =>
         _unexported[resource] = !isAdvertised && (WasUnexported(resource) || _sessions.GetValueOrDefault(family).IsUp);
+
+    public void RecordAggregation(string resource, Advertisement advertisement) =>
+        _aggregated[resource] = advertisement == Advertisement.Aggregated;
 
     public void Dispose() => _end.Cancel();
 
@@ -79,6 +83,12 @@ internal sealed class SessionWatch(
     {
         var all = await daemon.State(_end.Token);
         var attributes = UnexportedAttributes();
+        foreach (var (id, _) in _aggregated.Where(pair => pair.Value))
+        {
+            attributes[$"vip-note-{id}"] = "FRR advertises only an aggregate for the virtual IP, so clients can reach any other node that advertises it, even a failed one; "
+                + "export the address's own route too, for example by removing summary-only";
+        }
+
         foreach (var (id, family, peers) in routed)
         {
             var state = all.ToRouters(peers, committed().Configuration);

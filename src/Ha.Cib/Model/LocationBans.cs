@@ -1,0 +1,48 @@
+namespace Ha.InformationBase.Model;
+
+/// <summary>Finds the bans that need no scheduler run: those of location constraints and moves that name a node.
+/// Rules, patterns, sets and colocations are not evaluated.</summary>
+public static class LocationBans
+{
+    /// <summary>True if the primitive certainly cannot run on the node.</summary>
+    public static bool IsBanned(Cib cib, string primitive, string node)
+    {
+        var owners = OwnersOf(cib.Configuration, primitive);
+        return cib.Status.Moves.Any(
+                move => owners.Contains(move.ResourceId) && move.ToNode is null && move.FromNodes.Contains(node))
+            || Of(cib.Configuration, owners, node).Any(one => one.Lifetime.IsEmpty && IsBan(one));
+    }
+
+    /// <summary>True if no such constraint bans the node and, in an opt-in cluster, one allows it.</summary>
+    public static bool IsAllowed(Configuration configuration, string primitive, string node)
+    {
+        var constraints = Of(configuration, OwnersOf(configuration, primitive), node).ToList();
+        return !constraints.Exists(IsBan) && (!BooleanText.IsFalse(configuration.Property("symmetric-cluster"))
+            || constraints.Exists(one => one.Score is [not '-', ..]));
+    }
+
+    private static bool IsBan(LocationConstraint location) => location.Score is "-INFINITY" or "-infinity" or "-1000000";
+
+    private static IEnumerable<LocationConstraint> Of(
+        Configuration configuration, HashSet<string> owners, string node) =>
+        configuration.Constraints.OfType<LocationConstraint>().Where(
+            one => one is { Resource: { } id, Role: null or "Started" } && owners.Contains(id) && one.Node == node);
+
+    // Constraints on a primitive's clone, group, earlier group members and tags apply to the primitive too.
+    private static HashSet<string> OwnersOf(Configuration configuration, string id)
+    {
+        var owners = new HashSet<string>([id], StringComparer.Ordinal);
+        foreach (var resource in configuration.Resources)
+        {
+            var child = resource is Clone clone ? clone.Child : resource;
+            List<string> members = child is Group group ? [.. group.Members.Select(one => one.Id)] : [child.Id];
+            if (members.Contains(id))
+            {
+                owners.UnionWith([resource.Id, child.Id, .. members.TakeWhile(member => member != id)]);
+            }
+        }
+
+        owners.UnionWith(configuration.Tags.Where(tag => tag.References.Any(owners.Contains)).Select(tag => tag.Id));
+        return owners;
+    }
+}

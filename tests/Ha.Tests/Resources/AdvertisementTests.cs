@@ -1,0 +1,63 @@
+using System.Net;
+using System.Net.Sockets;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Vip.Bgp;
+
+namespace Ha.Tests.Resources;
+
+/// <summary>When a routed address counts as advertised, and which nodes could take it over.</summary>
+public sealed class AdvertisementTests
+{
+    private const string Own = """{"advertisedTo":{"r":{}},"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""";
+    private const string Suppressed = """{"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""";
+    private const string Aggregate = """{"advertisedTo":{"r":{}},"paths":[{"aggregated":true,"bestpath":{"overall":true}}]}""";
+
+    [Theory]
+    [InlineData("192.0.2.1/32", Own, "192.0.2.1/32", Own, "Sent")]
+    [InlineData("192.0.2.1/32", Own, "192.0.2.2/32", Own, "Queued")]
+    [InlineData("192.0.2.1/32", Suppressed, "192.0.2.0/24", Aggregate, "Aggregated")]
+    [InlineData("2001:db8::1/128", Suppressed, "2001:db8::/48", Aggregate, "Aggregated")]
+    [InlineData("192.0.2.1/32", Suppressed, "192.0.2.0/24", Own, "None")]
+    [InlineData("192.0.2.1/32", Suppressed, "192.0.3.0/24", Aggregate, "None")]
+    [InlineData("192.0.2.1/32", "{}", "192.0.2.0/24", Aggregate, "None")]
+    public async Task FRR_advertises_the_route_itself_or_an_aggregate_of_it(
+        string prefix, string route, string sent, string sentRoute, string expected)
+    {
+        var replies = new Dictionary<string, string>
+        {
+            [sent] = sentRoute,
+            [prefix] = route,
+            ["neighbors"] = $$"""{ "advertisedRoutes": { "{{sent}}": {} } }""",
+        };
+        var session = new BgpSession("r", [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6], false, false);
+        var found = await AdvertisementRules.OfFrr(
+            [session with { DelaysUpdates = true }], IPNetwork.Parse(prefix).BaseAddress,
+            command => Task.FromResult(replies.GetValueOrDefault(command.Split(' ')[4])));
+        Assert.Equal(expected, found.ToString());
+    }
+
+    [Fact]
+    public void An_aggregate_fails_neither_a_start_nor_a_monitor() => Assert.All(
+        [true, false],
+        isStart => Assert.Equal(OcfExit.Ok, RoutedAddressRules.ImmediateCode(Advertisement.Aggregated, isStart)));
+
+    [Theory]
+    [InlineData("rsc = vip, node = n2, score = -INFINITY", true)]
+    [InlineData("rsc = g, node = n2, score = -INFINITY", true)]
+    [InlineData("rsc = first, node = n2, score = -INFINITY", true)]
+    [InlineData("rsc = last, node = n2, score = -INFINITY", false)]
+    [InlineData("rsc = vip, node = n1, score = -INFINITY", false)]
+    [InlineData("rsc = vip, node = n2, score = 100", false)]
+    public void A_banned_node_cannot_take_over(string location, bool isBanned)
+    {
+        var file = ClusterFileReader.ReadText($$"""
+            cluster.name = t
+            nodes { n1.id = 1, n2.id = 2 }
+            resources { first.agent = "systemd:a", last.agent = "systemd:b", vip { agent = "ha:vip", params.ip = 192.0.2.1 } }
+            groups.g.members = [first, vip, last]
+            constraints.location.l { {{location}} }
+            """);
+        Assert.Equal(isBanned, LocationBans.IsBanned(Cib.Empty with { Configuration = file.Configuration! }, "vip", "n2"));
+    }
+}
