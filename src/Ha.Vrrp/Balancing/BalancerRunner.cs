@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Balancing;
 
@@ -34,6 +35,7 @@ internal sealed class BalancerRunner(
     private Balancer? _balancer;
     private HashSet<string> _inheritedChains = [];
     private Dictionary<IPEndPoint, ServerHealth?> _handedOver = [];
+    private (List<ServerStatus> Servers, string Problem) _candidates = ([], "");
     private Task? _loop;
     private Installed? _installed;
     private ClientTraffic _traffic = ClientTraffic.None;
@@ -96,7 +98,7 @@ internal sealed class BalancerRunner(
             }
 
             (_balancer, _failures) = (balancer, 0);
-            await UpdateWatches(balancer, [.. serversOf(balancer)]);
+            await UpdateWatches(balancer, UpdateCandidates(balancer));
             _handedOver = [];
             await AwaitFirstChecks(s_firstChecks);
             if (startLimit > s_firstChecks && !_watches.Values.Any(watch => watch.Health is { IsGood: true }))
@@ -166,7 +168,7 @@ internal sealed class BalancerRunner(
 
     private async Task Update(Balancer balancer)
     {
-        var candidates = serversOf(balancer).ToList();
+        var candidates = UpdateCandidates(balancer);
         await UpdateWatches(balancer, candidates);
         var servers = ServerRules.Decide(
             balancer, candidates, server => _watches[server.Target!].Health,
@@ -193,6 +195,7 @@ internal sealed class BalancerRunner(
             (problem, shown) = problem.Length > 0 ? (problem, shown) : _traffic.Report(balancer, shown, now);
         }
 
+        problem = problem.Length == 0 ? _candidates.Problem : problem;
         problem = problem.Length == 0 ? Strays.Problem() : problem;
         var report = new BalancerReport(
             balancer.Id, host, balancer.ListenText, balancer.ForwardText, address.IsActive,
@@ -206,6 +209,12 @@ internal sealed class BalancerRunner(
         ReplyingService = _traffic.HasReplied ? balancer.ListenText : null;
         _report = report;
         Updated(_availability.HasServers);
+    }
+
+    private List<ServerStatus> UpdateCandidates(Balancer balancer)
+    {
+        _candidates = DeferredChecks.Apply(serversOf(balancer), _candidates.Servers, ScriptChecks.WhyCannotRun);
+        return _candidates.Servers;
     }
 
     private ServerRoute LastRouteOf(Server server) =>

@@ -3,7 +3,7 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Vrrp.Balancing;
 
-/// <summary>Determines the effect of draining a server in a cluster.</summary>
+/// <summary>Determines the effect of draining a server.</summary>
 internal static class DrainRules
 {
     /// <summary>Returns the name under which a balancer still runs after a rename in maintenance mode; otherwise null.
@@ -15,6 +15,9 @@ internal static class DrainRules
             .Except(BalancerReport.Configured(cib.Configuration).Select(one => one.Id))
             .FirstOrDefault(id => BalancerReport.Published(cib, id).Any(report => report.Listen == listen));
     }
+
+    public static bool HasNoServer(BalancerReport report) =>
+        report.Servers.All(one => one.State != BalancerServerReport.In);
 
     /// <summary>Returns true if the server is in, and the director has no other, not even a fallback server.</summary>
     public static bool IsLastServer(Cib cib, string balancer, string server) => BalancerReport.Published(cib, balancer)

@@ -12,6 +12,7 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
 {
     private readonly Dictionary<string, string> _before = new(StringComparer.Ordinal);
     private readonly Dictionary<string, KernelSetting> _wanted = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _loosened = new(StringComparer.Ordinal);
 
     /// <summary>Loads the original values that an earlier run saved and did not restore.</summary>
     public void LoadOriginals()
@@ -85,6 +86,16 @@ public sealed class KernelSettings(string? stateFile, string root = "/proc/sys")
         {
             var value = !RequiredSysctls.DisablesFilter(setting) ? setting.Value
                 : RequiredSysctls.ValueOf(setting, NumberOf(RequiredSysctls.GlobalFilter));
+
+            // Ending the loose mode that was set here corrects no other program's change.
+            if (value == setting.Value && _loosened.Remove(setting.Path))
+            {
+                _ = TryWrite(setting.Path, value);
+            }
+            else if (value != setting.Value)
+            {
+                _loosened.Add(setting.Path);
+            }
 
             // A write that keeps failing is logged only by the complete checks.
             if (Read(setting.Path) is { } now && now != value && (TryWrite(setting.Path, value) || isComplete))

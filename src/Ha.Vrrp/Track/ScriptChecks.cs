@@ -37,9 +37,20 @@ public static partial class ScriptChecks
         .Where(check => check is { Command.IsEmpty: false })
         .Select(check => ProblemOf(check!.User, check.Command)).OfType<string>().Distinct();
 
+    /// <summary>True if a changed file has a balancer's script with a new problem, which would take out healthy
+    /// servers.</summary>
+    internal static bool AddsProblem(ResolvedVrrpConfig running, ResolvedVrrpConfig changed) =>
+        changed.Balancers.SelectMany(Of).Except(running.Balancers.SelectMany(Of)).Any();
+
+    /// <summary>Returns why this host cannot start a check's script; null if it can, or there is none.</summary>
+    internal static string? WhyCannotRun(ServerCheck check) =>
+        check.Command.IsEmpty ? null : WhyCannotRun(check.User, check.Command);
+
+    private static string? WhyCannotRun(string user, IReadOnlyList<string> command) =>
+        ScriptAccount.Prepare(user, [.. command], out _) is [_, ..] refusal ? refusal : WhyNotExecutable(command);
+
     private static string? ProblemOf(string user, IReadOnlyList<string> command) =>
-        ScriptAccount.Prepare(user, [.. command], out _) is [_, ..] refusal ? refusal
-            : WhyNotExecutable(command) ?? UseOfKeepalived(command);
+        WhyCannotRun(user, command) ?? UseOfKeepalived(command);
 
     // Scripts that were written for keepalived often stop it to force a failover. That has no effect any more.
     private static string? UseOfKeepalived(IReadOnlyList<string> command)

@@ -215,8 +215,8 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
             _ = _signaled.Wait(s_pollInterval);
             if (Interlocked.Exchange(ref _isReloadRequested, false))
             {
-                if (Read(watch.AddressesOf, out _) is { } reloaded
-                    && KeepsRunning(file, reloaded) && KeepsServers(file, reloaded) && ReloadBalancers(reloaded))
+                if (Read(watch.AddressesOf, out _) is { } reloaded && KeepsRunning(file, reloaded)
+                    && !ScriptChecks.AddsProblem(file.All, reloaded.All) && ReloadBalancers(reloaded))
                 {
                     log.Write(LogLevel.InfoLevel, "vrrp", $"Reloading {path}");
                     ReportWaiting(reloaded);
@@ -268,10 +268,6 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         static bool HasInterface(ResolvedRouter router) => InterfaceAddresses.Of(router.Settings.Interface)
             ?.Any(one => one.Address.IsIpv6 == router.Settings.IsIpv6) is true;
     }
-
-    // A check script that cannot run would take out healthy servers. Read has logged the reason.
-    private static bool KeepsServers(RouterFile file, RouterFile reloaded) => !reloaded.All.Balancers
-        .SelectMany(ScriptChecks.Of).Except(file.All.Balancers.SelectMany(ScriptChecks.Of)).Any();
 
     // Returns false if nothing was changed. Rules that nft rejects are logged and retried by their balancer.
     private bool ReloadBalancers(RouterFile file)

@@ -104,6 +104,9 @@ public sealed class TrackVerdictTests
         Assert.Single(settings.Verify(isComplete: false));
         Assert.Empty(settings.Verify());
         Assert.Equal(expected, $"{File.ReadAllText(PathOf("all"))} {File.ReadAllText(PathOf("mac"))}");
+        File.WriteAllText(PathOf("all"), "0");
+        Assert.Empty(settings.Verify());
+        Assert.Equal("0", File.ReadAllText(PathOf("mac")));
         Directory.Delete(root, recursive: true);
     }
 
