@@ -77,10 +77,7 @@ internal static class FailureExpiry
             AddClearing(run, resource, node, reason);
         }
 
-        // Probe results that report the resource's state never expire.
-        return isExpired
-            && !(entry.Operation == Tasks.Monitor && entry.Interval == TimeSpan.Zero
-                && entry.ExitCode is 0 or 7 or 8 or 190 or 191);
+        return isExpired && !ReportsState(entry, run.IsLive);
     }
 
     /// <summary>Schedules clearing of the failures whose parameters have changed, if those parameters depend on
@@ -96,6 +93,13 @@ internal static class FailureExpiry
             }
         }
     }
+
+    // Results that report the resource's state never expire. In a running cluster, that includes a degraded monitor,
+    // which reports again by itself when its result changes.
+    private static bool ReportsState(HistoryEntry entry, bool isLive) => entry.Operation == Tasks.Monitor
+        && (entry.Interval == TimeSpan.Zero ? entry.ExitCode is 0 or 7 or 8 or 190 or 191
+            : isLive && (entry.ExitCode, entry.ExpectedExitCode)
+                is (OcfExit.Degraded, OcfExit.Ok) or (OcfExit.DegradedPromoted, OcfExit.RunningPromoted));
 
     // The built-in agents also report "not installed" for a parameter that names something missing, such as an
     // interface.
