@@ -69,7 +69,7 @@ internal static class LiveResources
         var parts = report is null
             ? []
             : instances.OrderBy(instance => instance.Id.Length).ThenBy(instance => instance.Id, StringComparer.Ordinal)
-                .Select(report.Of).ToList();
+                .Select(instance => ReportOf(report, instance)).ToList();
         var whole = !isCloned && parts.Count == 1 ? parts[0] : Combine(id, parts);
         var targets = Names(run, node => instances.Exists(instance => instance.AssignedTo == node));
         return WithHolds(whole, holds, instances) with
@@ -91,6 +91,13 @@ internal static class LiveResources
             InFlight = InFlight(run, holds, instances),
         };
     }
+
+    // If a cloned group lacks a node, that explains all of its members better than their colocation with the first.
+    private static ResourcePlan ReportOf(SchedulerReport report, PolicyResource instance) =>
+        report.Of(instance) is var own && own is { IsWanted: true, ActiveOn.IsEmpty: true }
+        && instance is { AssignedTo: null, Parent: { Parent.Clone: not null, Children: [var first, ..] } }
+        && report.Of(first) is { Code: Cause.NodeDrained or Cause.NodeOffline } cause
+            ? own with { Code = cause.Code, Text = cause.Text, Subject = cause.Subject, Origin = cause.Origin } : own;
 
     // A virtual router that shares its VRID with routers outside the cluster is a backup while one of those is active.
     private static bool NeedsPromotion(PolicyResource instance) =>

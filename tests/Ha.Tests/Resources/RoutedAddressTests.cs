@@ -282,6 +282,36 @@ public sealed class RoutedAddressTests
     }
 
     [Fact]
+    public void A_degraded_result_does_not_expire_like_a_failure()
+    {
+        const string File = """
+            cluster { name = t, properties.fencing-enabled = false }
+            nodes.n1.id = 1
+            resources.vip { agent = "ha:vip", params.ip = 192.0.2.1, op.monitor.interval = 1s, meta.failure-timeout = 10s }
+            """;
+        var world = new PolicyWorld(0);
+        world.Apply(new CibChange.SetConfiguration(ClusterFileReader.ReadText(File).Configuration!, File, null, ""));
+        Array.ForEach(["join n1", "settle", "pass 1", "answer monitor vip on n1 rc 190 unadvertised", "monitor vip on n1", "pass 60"], line => world.Do(line, ""));
+        Assert.Equal("nothing to do", world.Do("plan", ""));
+    }
+
+    [Fact]
+    public void A_drain_is_the_cause_for_all_members_of_an_anycast_group()
+    {
+        const string File = """
+            cluster { name = t, properties.fencing-enabled = false }
+            nodes { n1.id = 1, n2.id = 2 }
+            resources { dns.agent = "systemd:dns", vip { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp } } }
+            groups.g.members = [dns, vip]
+            clones.c.of = g
+            """;
+        var world = new PolicyWorld(0);
+        world.Do("cluster", File);
+        Array.ForEach(["join n1 n2", "settle", "attribute n2 standby on", "settle"], line => world.Do(line, ""));
+        Assert.StartsWith("node-drained: n2 is drained", world.Do("why vip", ""), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void BIRD_sessions_carry_the_families_whose_channels_are_up()
     {
         Assert.True(BirdReplies.IsComplete(BirdProtocols));
