@@ -145,6 +145,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Log = text => _log.Info(text),
             ServerEnded = MonitorNow,
             ClearFailures = ClearLinkFailures,
+            FailoverObstacle = id => Policy.Live.FailoverRules.Obstacle(View.Cib, id, settings.Name, Now()),
             RingAddresses = () => _link.RingAddresses,
             Routers = _routerFacts,
             RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",

@@ -31,7 +31,7 @@ public sealed class AdvertisementTests
             ["neighbors"] = $$"""{ "advertisedRoutes": { "{{sent}}": {} } }""",
         };
         var session = new BgpSession("r", [AddressFamily.InterNetwork, AddressFamily.InterNetworkV6], false, false);
-        var found = await AdvertisementRules.OfFrr(
+        var found = await AdvertisementQueries.OfFrr(
             [session with { DelaysUpdates = true }], IPNetwork.Parse(prefix).BaseAddress,
             command => Task.FromResult(replies.GetValueOrDefault(command.Split(' ')[4])));
         Assert.Equal(expected, found.ToString());

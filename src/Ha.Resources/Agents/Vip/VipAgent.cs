@@ -69,7 +69,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         {
             MonitorNow = around.ServerEnded,
             ClearFailures = around.ClearFailures,
-            Routed = new RoutedAddresses(around.Facts, around.Committed, around.Time, new RoutingDaemon()),
+            Routed = new RoutedAddresses(around.Facts, around.Committed, around.Time, new RoutingDaemon())
+            {
+                FailoverObstacle = around.FailoverObstacle,
+            },
         },
         CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip") + VipFileChecks.Check,
     };

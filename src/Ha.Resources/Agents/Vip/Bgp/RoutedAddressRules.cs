@@ -23,6 +23,10 @@ public static class RoutedAddressRules
     /// into it, and BIRD waits 5 s before it connects.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
+    internal const string AggregateNote =
+        "FRR advertises only an aggregate for the virtual IP, so clients can reach any other node that advertises it, even a failed one; "
+        + "export the address's own route too, for example by removing summary-only";
+
     internal const string CannotAdvertise = "the virtual IP cannot be advertised over BGP, because ";
     private const string NotAdvertised = " is not advertised, because ";
 
@@ -101,6 +105,9 @@ public static class RoutedAddressRules
     /// counts only after a second.</summary>
     internal static bool EndsStart(Advertisement advertisement, TimeSpan waited) => advertisement == Advertisement.Sent
         || (advertisement == Advertisement.Aggregated && waited >= s_restartWait);
+
+    internal static string ObstacleNote(string obstacle) =>
+        $"the virtual IP does not fail over, because {obstacle}; repair BGP on this node, or remove the ban or failure that 'ha why' shows for a node with a BGP session";
 
     internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";
 

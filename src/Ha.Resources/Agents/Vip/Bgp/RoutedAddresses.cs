@@ -21,6 +21,12 @@ internal sealed class RoutedAddresses(
     // The timestamp of each resource's last failed monitor, until its next start.
     private readonly ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
 
+    // Each resource's last prediction. A lasting outage must not run the scheduler for every monitor.
+    private readonly ConcurrentDictionary<string, (Cib Cib, string? Obstacle)> _predicted = new(StringComparer.Ordinal);
+
+    /// <inheritdoc cref="BuiltIn.AgentContext.FailoverObstacle"/>
+    public Func<string, string?> FailoverObstacle { get; init; } = static _ => null;
+
     public void WatchSessions() => _sessions.Start();
 
     public uint MetricOf(AgentRequest request) => RoutedAddressRules.Metric(request.IntendedAt, IsCloned(request));
@@ -53,20 +59,25 @@ internal sealed class RoutedAddresses(
             OperationName.Monitor => await Query(vip, cancel),
             _ => (Advertisement.Sent, ""),
         };
-        _sessions.RecordAggregation(InstanceId.ResourceOf(request.ResourceId), advertisement);
+        var id = InstanceId.ResourceOf(request.ResourceId);
         if (RoutedAddressRules.ImmediateCode(advertisement, request.Action == OperationName.Start) is { } immediate)
         {
             _unadvertisedSince.TryRemove(request.ResourceId, out _);
+            _predicted.TryRemove(id, out _);
+            _sessions.SetNote(id, advertisement == Advertisement.Aggregated ? RoutedAddressRules.AggregateNote : null);
             return (immediate, immediate == OcfExit.Ok ? "" : reason);
         }
 
         var duration = time.GetElapsedTime(_unadvertisedSince.GetOrAdd(request.ResourceId, time.GetTimestamp()));
         var code = RoutedAddressRules.MonitorCode(duration, IsCloned(request), HasBetterNode(request, vip.Address));
-        if (code == OcfExit.Failed)
+        var obstacle = code == OcfExit.Failed ? ObstacleOf(id) : null;
+        _sessions.SetNote(id, obstacle is null ? null : RoutedAddressRules.ObstacleNote(obstacle));
+        if (code != OcfExit.Failed || obstacle is not null)
         {
-            _failedAt[request.ResourceId] = time.GetTimestamp();
+            return (OcfExit.Degraded, reason);
         }
 
+        _failedAt[request.ResourceId] = time.GetTimestamp();
         return (code, reason);
     }
 
@@ -105,6 +116,17 @@ internal sealed class RoutedAddresses(
         var advertisement = state.Problem(vip.Address.AddressFamily).Length > 0 ? Advertisement.None
             : await daemon.AdvertisementOf(state, vip.Address, cancel);
         return (advertisement, RoutedAddressRules.WhyUnadvertised(state, vip.Address, advertisement));
+    }
+
+    private string? ObstacleOf(string id)
+    {
+        var cib = committed();
+        if (!_predicted.TryGetValue(id, out var last) || !ReferenceEquals(last.Cib, cib))
+        {
+            _predicted[id] = last = (cib, FailoverObstacle(id));
+        }
+
+        return last.Obstacle;
     }
 
     private bool IsCloned(AgentRequest request) =>

@@ -31,8 +31,8 @@ internal sealed class RoutingDaemon : IRoutingDaemon
     }
 
     public Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel) =>
-        state.Daemon == "FRR" ? AdvertisementRules.OfFrr(state.Sessions, address, command => AskFrr(command, cancel))
-            : AdvertisementRules.OfBird(state.Sessions, address, command => AskBird(command, cancel));
+        state.Daemon == "FRR" ? AdvertisementQueries.OfFrr(state.Sessions, address, command => AskFrr(command, cancel))
+            : AdvertisementQueries.OfBird(state.Sessions, address, command => AskBird(command, cancel));
 
     // A command ends with a zero byte, and a reply with three zero bytes and a status byte.
     private static async Task<string?> AskFrr(string command, CancellationToken cancel) =>

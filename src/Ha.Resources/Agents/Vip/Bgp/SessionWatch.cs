@@ -21,7 +21,7 @@ internal sealed class SessionWatch(
     // The resources whose last start was not advertised despite a session. The expiry of that failure shows no
     // repair, so they stay until a cleanup causes a probe.
     private readonly ConcurrentDictionary<string, bool> _unexported = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, bool> _aggregated = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string?> _notes = new(StringComparer.Ordinal);
     private int _isStarted;
 
     public void Start()
@@ -43,8 +43,8 @@ internal sealed class SessionWatch(
     public void RecordStart(string resource, AddressFamily family, bool isAdvertised) =>
         _unexported[resource] = !isAdvertised && (WasUnexported(resource) || _sessions.GetValueOrDefault(family).IsUp);
 
-    public void RecordAggregation(string resource, Advertisement advertisement) =>
-        _aggregated[resource] = advertisement == Advertisement.Aggregated;
+    /// <summary>Sets the status message of an address that runs on this node; null for none.</summary>
+    public void SetNote(string resource, string? note) => _notes[resource] = note;
 
     public void Dispose() => _end.Cancel();
 
@@ -83,12 +83,6 @@ internal sealed class SessionWatch(
     {
         var all = await daemon.State(_end.Token);
         var attributes = UnexportedAttributes();
-        foreach (var (id, _) in _aggregated.Where(pair => pair.Value))
-        {
-            attributes[$"vip-note-{id}"] = "FRR advertises only an aggregate for the virtual IP, so clients can reach any other node that advertises it, even a failed one; "
-                + "export the address's own route too, for example by removing summary-only";
-        }
-
         foreach (var (id, family, peers) in routed)
         {
             var state = all.ToRouters(peers, committed().Configuration);
@@ -107,6 +101,11 @@ internal sealed class SessionWatch(
             {
                 attributes[$"vip-note-{id}"] = lost;
             }
+        }
+
+        foreach (var (id, note) in _notes.Where(pair => pair.Value is not null))
+        {
+            attributes[$"vip-note-{id}"] = note!;
         }
 
         foreach (var (id, message) in await _leftovers.Find(committed(), all, _end.Token))

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 
 namespace Ha.Resources.Agents.Vip.Bgp;
 
-/// <summary>Decides from a routing daemon's replies how far it has advertised an address. The argument <c>query</c>
+/// <summary>Queries a routing daemon for how far it has advertised an address. The argument <c>query</c>
 /// returns the reply to a command, or null if there is none or it is too long.</summary>
-internal static class AdvertisementRules
+internal static class AdvertisementQueries
 {
     public static async Task<Advertisement> OfFrr(
         IReadOnlyList<BgpSession> sessions, IPAddress address, Func<string, Task<string?>> query)
