@@ -14,9 +14,7 @@ internal static class DirectorPlacement
     public static IEnumerable<LocationConstraint> Constraints(Cib cib)
     {
         var configuration = cib.Configuration;
-        var balancers = configuration.Resources.OfType<Clone>()
-            .Where(clone => clone.Child is Primitive { Agent: { Class: "ha", Type: "balancer" } })
-            .ToLookup(clone => clone.Id, clone => clone.Child!.Id);
+        var balancers = BalancersByClone(configuration);
         if (balancers.Count == 0)
         {
             return [];
@@ -40,6 +38,11 @@ internal static class DirectorPlacement
             from constraint in top is Clone ? Bans(top.Id, directors) : isOptIn ? [] : Preferences(top.Id, directors)
             select constraint;
     }
+
+    /// <summary>Returns the IDs of the balancers by the IDs of their clones.</summary>
+    public static ILookup<string, string> BalancersByClone(Configuration configuration) => configuration.Resources
+        .OfType<Clone>().Where(clone => clone.Child is Primitive { Agent: { Class: "ha", Type: "balancer" } })
+        .ToLookup(clone => clone.Id, clone => clone.Child!.Id);
 
     // A balancer that is equally unready on all nodes is ignored, so only the address's other balancers rank the nodes.
     private static List<Director> DirectorsOf(Cib cib, Resource top, List<string> balancers)

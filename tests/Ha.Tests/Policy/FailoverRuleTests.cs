@@ -14,7 +14,17 @@ public sealed class FailoverRuleTests
         constraints.colocation.c { rsc = vip, with-rsc = db, with-rsc-role = Promoted, score = INFINITY }
         """;
 
+    private const string Balancer = """
+        resources.lb.agent = "ha:balancer"
+        clones.lbs.of = lb
+        constraints.order.o { first = lbs, then = vip, kind = Optional }
+
+        """;
+
     [Theory]
+    [InlineData(Balancer, "pass 0", "^$")]
+    [InlineData(Balancer + Ban + "constraints.location.ban.rsc = lbs", "pass 0", "^the balancer lb")]
+    [InlineData(Balancer + Ban + Group + "constraints { location.ban.rsc = lbs, order.o.then = web }", "pass 0", "^the balancer lb")]
     [InlineData(Group, "pass 0", "^$")]
     [InlineData(Ban, "pass 0", "^$")]
     [InlineData("groups.g.members = [web, vip]\nrsc-defaults.resource-stickiness = INFINITY", "pass 0", "^$")]
