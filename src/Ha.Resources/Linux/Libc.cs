@@ -55,6 +55,12 @@ internal static unsafe partial class Libc
     [LibraryImport("libc", SetLastError = true)]
     public static partial int kill(int pid, int signal);
 
+    [LibraryImport("libc")]
+    public static partial int getsid(int pid);
+
+    [LibraryImport("libc")]
+    public static partial int getpgid(int pid);
+
     // lchown changes a symlink itself rather than its target.
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     public static partial int lchown(string path, uint user, uint group);

@@ -1,4 +1,5 @@
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Tests.Resources;
@@ -19,6 +20,22 @@ public sealed class ChildProcessTests
         preferred.Start();
         preferred.Join();
         Assert.Equal("0\n", told);
+    }
+
+    [Fact]
+    public async Task A_descendant_in_its_own_process_group_ends_with_the_program()
+    {
+        var file = Path.GetTempFileName();
+        using var cancel = new CancellationTokenSource();
+        var run = ChildProcess.Run(
+            "/bin/sh", ["sh", "-c", $"timeout 600 sh -c 'echo $$ > {file}; exec sleep 600'; true"],
+            new Dictionary<string, string>(), "", TimeSpan.FromMinutes(10), cancel.Token);
+        var pid = 0;
+        await Eventually.TrueAsync(async () => int.TryParse(await File.ReadAllTextAsync(file), out pid));
+        File.Delete(file);
+        await cancel.CancelAsync();
+        await run;
+        await Eventually.TrueAsync(() => Task.FromResult(ProcessStat.Find(pid) is null));
     }
 
     [Fact]

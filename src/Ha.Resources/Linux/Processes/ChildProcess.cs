@@ -129,9 +129,9 @@ internal static unsafe class ChildProcess
     {
         var descriptor = (int)Libc.syscall(NativeProcess.PidfdOpenCall, pid, 0);
         var entries = stackalloc NativeProcess.PollEntry[3];
-        var isKilled = false;
+        var (isKilled, timedOut) = (false, false);
         long terminatedAt = 0;
-        var timedOut = false;
+        List<int> leaders = [];
         try
         {
             while (true)
@@ -143,13 +143,13 @@ internal static unsafe class ChildProcess
 #pragma warning disable RS0030 // A child's time is real time.
                     terminatedAt = Stopwatch.GetTimestamp();
 #pragma warning restore RS0030
-                    _ = Libc.kill(-pid, NativeProcess.Terminate);
+                    leaders = Terminate(pid, group);
                 }
                 else if (terminatedAt != 0 && !isKilled
                     && Stopwatch.GetElapsedTime(terminatedAt) >= TimeSpan.FromMilliseconds(GraceMs))
                 {
                     isKilled = true;
-                    Kill(pid, group);
+                    Kill(leaders, group);
                 }
                 else if (isKilled && Stopwatch.GetElapsedTime(terminatedAt) >= Cgroup.KillLimit)
                 {
@@ -175,7 +175,7 @@ internal static unsafe class ChildProcess
                     {
                         // Kill the rest of the process group and cgroup, so that nothing the agent started outlives the
                         // timeout.
-                        Kill(pid, group);
+                        Kill(leaders, group);
                     }
 
                     return new ChildResult(
@@ -203,9 +203,17 @@ internal static unsafe class ChildProcess
         IsBackground = true,
     }.Start();
 
-    private static void Kill(int pid, OperationCgroup? group)
+    // Returns the leaders of the process groups that were signaled.
+    private static List<int> Terminate(int pid, OperationCgroup? group)
     {
-        _ = Libc.kill(-pid, NativeProcess.Kill);
+        var leaders = group is null ? ProcessGroups.Under(pid) : [pid];
+        leaders.ForEach(leader => _ = Libc.kill(-leader, NativeProcess.Terminate));
+        return leaders;
+    }
+
+    private static void Kill(List<int> leaders, OperationCgroup? group)
+    {
+        leaders.ForEach(leader => _ = Libc.kill(-leader, NativeProcess.Kill));
         group?.Kill();
     }
 
