@@ -52,6 +52,7 @@ class BgpRun:
         self.restart_ha()
         self.lose_routing_daemon()
         self.lose_export()
+        self.block_updates()
         self.lose_router()
         self.restart_without_router()
         self.anycast()
@@ -82,7 +83,7 @@ class BgpRun:
         for host, subnet in SUBNET.items():
             text = documented("route-map" if self.daemon == "frr" else "protocol device")
             # Without BFD, the route of a failed host stays for minutes, so only the MED can move the traffic.
-            text = re.sub(r"(?m)^ neighbor .* bfd\n", "", text) if self.daemon == "frr" else text
+            text = re.sub(r"(?m)^ (neighbor .* bfd|timers bgp .*)\n", "", text) if self.daemon == "frr" else text
             text = text.replace("10.1.0.1 ", f"10.{subnet}.0.1 ").replace("fd00:1::1", f"fd00:{subnet}::1")
             text = text.replace("10.1.0.11", ADDRESS[host])
             self.lab.put(host, "routing.conf", text)
@@ -189,6 +190,20 @@ class BgpRun:
         self.expect("the loss of the export", other_than=lost)
         print(f"{self.daemon}: that took {time.monotonic() - began:.0f} s", flush=True)
         export(True)
+        self.net.ha("n1", "cleanup", "www", "--yes")
+        self.net.expect_state("n1", "HEALTHY")
+
+    def block_updates(self) -> None:
+        """The sessions of the move's target stay established, but its messages do not reach the router."""
+        holder = self.holder()
+        blocked = next(host for host in SUBNET if host != holder)
+        rules = "type filter hook output priority 0; tcp dport 179 drop; tcp sport 179 drop;"
+        self.lab.on(blocked, "nft", f"table inet block {{ chain out {{ {rules} }}; }}")
+        self.net.ha("n1", "move", "www", "--to", blocked, "--yes")
+        wait("a report of the stall", lambda: "are not acknowledged" in self.net.ha("n1", "status"), every=1)
+        self.expect("a move to a node with blocked BGP", other_than=blocked)
+        self.lab.on(blocked, "nft", "delete table inet block")
+        self.wait_for_sessions()
         self.net.ha("n1", "cleanup", "www", "--yes")
         self.net.expect_state("n1", "HEALTHY")
 

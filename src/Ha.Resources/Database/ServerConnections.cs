@@ -2,29 +2,13 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using Ha.Resources.Linux.Rtnetlink;
+using static Ha.Resources.Linux.Rtnetlink.SocketDiagnosis;
 
 namespace Ha.Resources.Database;
 
-/// <summary>Lists and aborts the TCP sockets of a server process. Source: sock_diag(7), linux/inet_diag.h.</summary>
+/// <summary>Lists and aborts the TCP sockets of a server process.</summary>
 internal static class ServerConnections
 {
-    private const int SocketDiagnosis = 4;
-    private const ushort List = 20;
-    private const ushort Destroy = 21;
-    private const ushort ForAll = 0x301;
-    private const ushort WithAnswer = 0x5;
-    private const byte Ipv4 = 2;
-    private const byte Ipv6 = 10;
-    private const byte Tcp = 6;
-    private const uint EstablishedOrConnecting = (1 << 1) | (1 << 2);
-    private const uint Listening = 1 << 10;
-
-    // The size of inet_diag_sockid, which holds the ports, the addresses, the interface and a unique socket cookie.
-    private const int IdBytes = 48;
-    private const int IdInRequest = 24;
-    private const int IdInAnswer = 20;
-    private const int InodeInAnswer = 84;
-
     /// <summary>Destroys a process's TCP connections to the given address and port, so that calls blocked on them fail
     /// immediately.</summary>
     /// <returns>The number of connections destroyed; 0 on a kernel without CONFIG_INET_DIAG_DESTROY.</returns>
@@ -33,7 +17,7 @@ internal static class ServerConnections
         var address = peer.Address.GetAddressBytes();
         var family = address.Length == 4 ? Ipv4 : Ipv6;
         var found = new List<(byte[] Id, string Name)>();
-        using var kernel = new NetlinkSocket(protocol: SocketDiagnosis);
+        using var kernel = new NetlinkSocket(protocol: Protocol);
         _ = kernel.Dump(Request(List, ForAll, family, []), (answer, _) =>
         {
             if (answer.Length >= InodeInAnswer + sizeof(uint) && answer.Slice(IdInAnswer, IdBytes) is var id
@@ -53,7 +37,7 @@ internal static class ServerConnections
     public static List<IPAddress> NotListenedOn(int process, IEnumerable<IPAddress> addresses)
     {
         var (open, bound) = (OpenIn(process).ToHashSet(), new List<IPAddress>());
-        using var kernel = new NetlinkSocket(protocol: SocketDiagnosis);
+        using var kernel = new NetlinkSocket(protocol: Protocol);
         foreach (var family in (byte[])[Ipv4, Ipv6])
         {
             _ = kernel.Dump(Request(List, ForAll, family, [], Listening), (answer, _) =>
@@ -68,19 +52,6 @@ internal static class ServerConnections
 
         return bound.Count == 0 || bound.Contains(IPAddress.IPv6Any) ? [] : [.. addresses.Except(bound).Where(address =>
             address.AddressFamily != IPAddress.Any.AddressFamily || !bound.Contains(IPAddress.Any))];
-    }
-
-    private static byte[] Request(
-        ushort type, ushort flags, byte family, ReadOnlySpan<byte> id, uint states = EstablishedOrConnecting)
-    {
-        var message = new byte[IdInRequest + IdBytes];
-        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
-        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), type);
-        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), flags);
-        (message[16], message[17]) = (family, Tcp);
-        BinaryPrimitives.WriteUInt32LittleEndian(message.AsSpan(20), states);
-        id.CopyTo(message.AsSpan(IdInRequest));
-        return message;
     }
 
     private static List<string?> OpenIn(int process)

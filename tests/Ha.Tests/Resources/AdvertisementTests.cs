@@ -37,6 +37,32 @@ public sealed class AdvertisementTests
         Assert.Equal(expected, found.ToString());
     }
 
+    [Theory]
+    [InlineData("10.9.0.1", "^$", "^$")]
+    [InlineData("fe80::1", "^$", "to eth1 are not acknowledged")]
+    [InlineData("10.1.0.1 fe80::1", "to 10.1.0.1, eth1 are not acknowledged", "not acknowledged")]
+    public void A_stalled_session_counts_as_lost(string stalled, string problem, string lost)
+    {
+        var state = new BgpState("FRR", FrrReplies.Sessions("""
+            {"10.1.0.1":{"bgpState":"Established","addressFamilyInfo":{"ipv4Unicast":{"updateGroupId":1}}},
+             "eth1":{"bgpState":"Established","hostForeign":"fe80::1","addressFamilyInfo":{"ipv4Unicast":{"updateGroupId":1}}}}
+            """)).WithStalled([.. stalled.Split(' ').Select(IPAddress.Parse)]);
+        Assert.Matches(problem, state.Problem(AddressFamily.InterNetwork));
+        Assert.Matches(lost, state.LostSessions(AddressFamily.InterNetwork));
+    }
+
+    [Theory]
+    [InlineData("1111", true)]
+    [InlineData("12345", false)]
+    [InlineData("11112", false)]
+    public void A_connection_is_stalled_only_without_progress(string acknowledged, bool isStalled)
+    {
+        var last = acknowledged.Aggregate(
+            RoutedAddressRules.Stalls([], []),
+            (before, bytes) => RoutedAddressRules.Stalls(before.Rounds, [new BgpBacklog(IPAddress.Loopback, bytes)]));
+        Assert.Equal(isStalled, last.Stalled.Contains(IPAddress.Loopback));
+    }
+
     [Fact]
     public void An_aggregate_fails_neither_a_start_nor_a_monitor() => Assert.All(
         [true, false],

@@ -22,6 +22,8 @@ internal static class FrrReplies
                mode.ValueKind == JsonValueKind.String
                    && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal))
            {
+               Address = isUp && Find(neighbor.Value, "hostForeign") is { ValueKind: JsonValueKind.String } host
+                   && IPAddress.TryParse(host.GetString(), out var address) ? address.ToString() : "",
                Configured = Families(neighbor.Value, isNegotiated: false),
                DelaysUpdates = Find(neighbor.Value, "minBtwnAdvertisementRunsTimerMsecs")
                    is { ValueKind: JsonValueKind.Number } interval && interval.GetDouble() > 0,

@@ -24,6 +24,9 @@ internal sealed record BgpSession(
     /// <summary>True if FRR queues its updates for an advertisement interval.</summary>
     public bool DelaysUpdates { get; init; }
 
+    /// <summary>True if the session is established, but the peer does not acknowledge what is sent.</summary>
+    public bool IsStalled { get; init; }
+
     /// <summary>True if the text is the session's name or its neighbor's address.</summary>
     public bool Is(string peer) => peer == Name || (IPAddress.TryParse(peer, out var wanted)
         && IPAddress.TryParse(Address.Length > 0 ? Address : Name, out var own) && wanted.Equals(own));
@@ -40,6 +43,21 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
 
     private string Advice =>
         $"check it with {(Daemon == "FRR" ? "vtysh -c 'show bgp summary'" : "birdc show protocols")}";
+
+    private string Stalls =>
+        Sessions.Where(one => one.IsStalled).Select(one => SafeText.Of(one.Name)).ToList() is [_, ..] names
+            ? $"{Daemon}'s BGP messages to {string.Join(", ", names)} are not acknowledged, so routes are neither added nor withdrawn there; check the firewalls for TCP port 179, and the path MTU"
+            : "";
+
+    /// <summary>Returns the state in which the sessions with these peers carry nothing.</summary>
+    public BgpState WithStalled(IReadOnlyList<IPAddress> peers) => this with
+    {
+        Sessions =
+        [
+            .. Sessions.Select(one => one.Families.Count > 0 && peers.Any(peer => one.Is(peer.ToString()))
+                ? one with { Families = [], IsStalled = true } : one),
+        ],
+    };
 
     /// <summary>Keeps the sessions that carry client traffic. Those are the ones with the listed peers. Without a list,
     /// they are the ones with hosts outside the cluster, if there are any.</summary>
@@ -60,7 +78,8 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
     /// <summary>Describes the sessions that should carry the family but do not; empty if there are none. Clients may
     /// depend on such a session, whatever others are established.</summary>
     public string LostSessions(AddressFamily family) =>
-        Sessions.Where(one => one.Configured.Contains(family) && !one.Families.Contains(family))
+        Sessions.Any(one => one.IsStalled && one.Configured.Contains(family)) ? Stalls
+        : Sessions.Where(one => one.Configured.Contains(family) && !one.Families.Contains(family))
             .Select(one => SafeText.Of(one.Name)).ToList() is [_, ..] lost
             ? $"{Daemon} has no established BGP session for {VersionOf(family)} with {string.Join(", ", lost)}, so some clients may not reach the virtual IP on this node; "
                 + Advice + (Peers.Count == 0 ? ", and list the routers that carry client traffic in the parameter peers" : "")
@@ -71,6 +90,7 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
         Daemon.Length == 0 ? "neither FRR's bgpd nor BIRD answers on this host; start the routing daemon"
         : Peers.Count > 0 && Sessions.Count == 0 ? $"{Daemon} on this host has none of the peers that the parameter peers lists ({SafeText.Of(string.Join(", ", Peers))}); correct the list, or configure the peer"
         : Sessions.Any(session => session.Families.Contains(family)) ? ""
+        : Sessions.Any(one => one.IsStalled && one.Configured.Contains(family)) ? Stalls
         : $"{Daemon} has no established BGP session for {VersionOf(family)}"
             + $"{(Peers.Count == 0 ? "" : $" with any of the listed peers ({SafeText.Of(string.Join(", ", Peers))})")}; {Advice}";
 
@@ -99,6 +119,9 @@ internal interface IRoutingDaemon
     bool IsInstalled { get; }
 
     Task<BgpState> State(CancellationToken cancel);
+
+    /// <summary>Returns the daemon's connections that have unacknowledged data now.</summary>
+    IReadOnlyList<BgpBacklog> Backlogs() => [];
 
     /// <summary>Returns whether the daemon advertises this host's own route for the address over one of the state's
     /// sessions.</summary>

@@ -28,6 +28,7 @@ public static class RoutedAddressRules
         + "export the address's own route too, for example by removing summary-only";
 
     internal const string CannotAdvertise = "the virtual IP cannot be advertised over BGP, because ";
+    private const int StalledRounds = 4;
     private const string NotAdvertised = " is not advertised, because ";
 
     private static readonly TimeSpan s_restartWait = TimeSpan.FromSeconds(1);
@@ -105,6 +106,15 @@ public static class RoutedAddressRules
     /// counts only after a second.</summary>
     internal static bool EndsStart(Advertisement advertisement, TimeSpan waited) => advertisement == Advertisement.Sent
         || (advertisement == Advertisement.Aggregated && waited >= s_restartWait);
+
+    /// <summary>Counts the consecutive rounds, a second apart, in which each backlog was unchanged, and returns the
+    /// peers that have made no progress for longer than ordinary packet loss explains.</summary>
+    internal static (Dictionary<BgpBacklog, int> Rounds, List<IPAddress> Stalled) Stalls(
+        Dictionary<BgpBacklog, int> before, IEnumerable<BgpBacklog> backlogs)
+    {
+        var rounds = backlogs.Distinct().ToDictionary(one => one, one => before.GetValueOrDefault(one) + 1);
+        return (rounds, [.. rounds.Where(pair => pair.Value >= StalledRounds).Select(pair => pair.Key.Peer)]);
+    }
 
     internal static string ObstacleNote(string obstacle) =>
         $"the virtual IP does not fail over, because {obstacle}; repair BGP on this node, or remove the ban or failure that 'ha why' shows for a node with a BGP session";

@@ -21,6 +21,9 @@ internal sealed class RoutedAddresses(
     // The timestamp of each resource's last failed monitor, until its next start.
     private readonly ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
 
+    // The timestamp of each resource's start, until its route has been advertised for long enough to have arrived.
+    private readonly ConcurrentDictionary<string, long> _unconfirmedSince = new(StringComparer.Ordinal);
+
     // Each resource's last prediction. A lasting outage must not run the scheduler for every monitor.
     private readonly ConcurrentDictionary<string, (Cib Cib, string? Obstacle)> _predicted = new(StringComparer.Ordinal);
 
@@ -56,7 +59,7 @@ internal sealed class RoutedAddresses(
         var (advertisement, reason) = request.Action switch
         {
             OperationName.Start => await WaitForAdvertisement(request, vip, cancel),
-            OperationName.Monitor => await Query(vip, cancel),
+            OperationName.Monitor => await Monitor(request, vip, cancel),
             _ => (Advertisement.Sent, ""),
         };
         var id = InstanceId.ResourceOf(request.ResourceId);
@@ -92,7 +95,7 @@ internal sealed class RoutedAddresses(
         sinceFailure = _sessions.WasUnexported(request.ResourceId) ? TimeSpan.Zero : sinceFailure;
         for (var pause = s_firstPause; ; pause = pause * 1.5 < s_longestPause ? pause * 1.5 : s_longestPause)
         {
-            var (advertisement, reason) = await Query(vip, cancel);
+            var (advertisement, reason) = await Query(vip, isNew: true, cancel);
             var canMove = !IsCloned(request) && HasBetterNode(request, vip.Address);
             var isSuspect = advertisement == Advertisement.None && _sessions.IsStable(vip.Address.AddressFamily)
                 && BetterNodes(request, vip.Address).Any(node => RoutedAddressRules.HasNoKnownFault(committed(), node));
@@ -101,6 +104,7 @@ internal sealed class RoutedAddresses(
             if (RoutedAddressRules.EndsStart(advertisement, waited) || waited >= limit
                 || (canMove && _sessions.WasLostLongAgo(vip.Address.AddressFamily)))
             {
+                _unconfirmedSince[request.ResourceId] = time.GetTimestamp();
                 _sessions.RecordStart(
                     request.ResourceId, vip.Address.AddressFamily, advertisement != Advertisement.None);
                 return (advertisement, reason);
@@ -110,9 +114,25 @@ internal sealed class RoutedAddresses(
         }
     }
 
-    private async Task<(Advertisement, string Reason)> Query(VipParameters vip, CancellationToken cancel)
+    private async Task<(Advertisement, string Reason)> Monitor(
+        AgentRequest request, VipParameters vip, CancellationToken cancel)
     {
-        var state = (await daemon.State(cancel)).ToRouters(vip.Peers, committed().Configuration);
+        var isNew = _unconfirmedSince.TryGetValue(request.ResourceId, out var since);
+        var (advertisement, reason) = await Query(vip, isNew, cancel);
+        if (isNew && advertisement != Advertisement.None && time.GetElapsedTime(since) >= RoutedAddressRules.Grace)
+        {
+            _unconfirmedSince.TryRemove(request.ResourceId, out _);
+        }
+
+        return (advertisement, reason);
+    }
+
+    // A stalled session counts only against a new route. The router keeps an older one, and would not receive its
+    // withdrawal.
+    private async Task<(Advertisement, string Reason)> Query(VipParameters vip, bool isNew, CancellationToken cancel)
+    {
+        var state = (await daemon.State(cancel)).WithStalled(isNew ? _sessions.StalledPeers : [])
+            .ToRouters(vip.Peers, committed().Configuration);
         var advertisement = state.Problem(vip.Address.AddressFamily).Length > 0 ? Advertisement.None
             : await daemon.AdvertisementOf(state, vip.Address, cancel);
         return (advertisement, RoutedAddressRules.WhyUnadvertised(state, vip.Address, advertisement));

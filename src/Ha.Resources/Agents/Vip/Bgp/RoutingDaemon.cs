@@ -19,6 +19,8 @@ internal sealed class RoutingDaemon : IRoutingDaemon
 
     public bool IsInstalled => s_programs.Any(File.Exists);
 
+    public IReadOnlyList<BgpBacklog> Backlogs() => BgpSockets.Backlogs();
+
     public async Task<BgpState> State(CancellationToken cancel)
     {
         var frr = await AskFrr("show bgp neighbors json", cancel) is { } neighbors

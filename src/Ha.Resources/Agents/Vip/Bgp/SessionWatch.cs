@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using Ha.InformationBase.Model;
 
@@ -22,7 +23,11 @@ internal sealed class SessionWatch(
     // repair, so they stay until a cleanup causes a probe.
     private readonly ConcurrentDictionary<string, bool> _unexported = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string?> _notes = new(StringComparer.Ordinal);
+    private Dictionary<BgpBacklog, int> _backlogs = [];
     private int _isStarted;
+
+    /// <summary>The peers that did not acknowledge BGP messages in the last round.</summary>
+    public IReadOnlyList<IPAddress> StalledPeers { get; private set; } = [];
 
     public void Start()
     {
@@ -81,7 +86,8 @@ internal sealed class SessionWatch(
 
     private async Task<Dictionary<string, string>> Attributes(List<RoutedFamily> routed)
     {
-        var all = await daemon.State(_end.Token);
+        (_backlogs, StalledPeers) = RoutedAddressRules.Stalls(_backlogs, daemon.Backlogs());
+        var all = (await daemon.State(_end.Token)).WithStalled(StalledPeers);
         var attributes = UnexportedAttributes();
         foreach (var (id, family, peers) in routed)
         {
