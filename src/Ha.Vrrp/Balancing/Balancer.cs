@@ -124,6 +124,9 @@ public sealed record ServerCheck
     /// <summary>The pause between two runs. The default takes a killed server out within a second.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>The pause after a failure that has not taken the server out; null for <see cref="Interval"/>.</summary>
+    public TimeSpan? RetryInterval { get; init; }
+
     /// <summary>The timeout of one run.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -217,6 +217,8 @@ internal static class BalancerReader
             Port = InRange(scope, "port", 1, ushort.MaxValue) ?? defaults.Port,
             Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(100), s_day)
                 ?? (command.IsEmpty ? defaults.Interval : TimeSpan.FromSeconds(1)),
+            RetryInterval = DurationInRange(scope, "retry-interval", TimeSpan.FromMilliseconds(100), s_day)
+                ?? defaults.RetryInterval,
             Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)) ?? defaults.Timeout,
             Rise = InRange(scope, "rise", 1, MaxRuns) ?? defaults.Rise,
             Fall = InRange(scope, "fall", 1, MaxRuns) ?? defaults.Fall,

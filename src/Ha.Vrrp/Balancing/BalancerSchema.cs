@@ -46,6 +46,7 @@ internal static class BalancerSchema
         Of("address", ValueKind.Text, "", "Address that the health check connects to, if it differs from the backend server's address"),
         Of("port", ValueKind.Integer, "", "Port that the health check connects to, if it differs from the backend server's port"),
         Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),
+        Of("retry-interval", ValueKind.Duration, "", "Pause after a failed run while the backend server is still in service, at least 100ms; by default the same as interval"),
         Of("timeout", ValueKind.Duration, "1s", "Timeout of one run of the health check"),
         Of("rise", ValueKind.Integer, "2", "Number of consecutive successes after which a failed backend server gets new connections again"),
         Of("fall", ValueKind.Integer, "2", "Number of consecutive failures after which a backend server gets no new connections"),

@@ -83,6 +83,7 @@ internal sealed record ClientTraffic(Dictionary<TrafficPath, DroppedConnections>
     private static string RemoteProblem(Balancer balancer) => balancer.Forward == Forwarding.Direct
         ? $"a backend server on another host did not accept the last new connections from clients; on that server, check that {balancer.Listen.Address} is on the loopback interface, "
             + $"that the service listens on {balancer.Listen}, that the firewall accepts it, and that there is a route to the clients"
+            + (balancer.IsIpv6 ? "" : ". If that route leads through this host, set the sysctl net.ipv4.conf.all.accept_local=1 here")
         : "this host did not forward the last new connections to a backend server, or that server's replies; accept both directions in the forward chain of its firewall, "
             + "for example with 'ct status dnat accept', enable IP forwarding on the interfaces involved, "
             + "and check that the server accepts the connections and that this host has a route to the clients" + ReturnRouteHint(balancer);

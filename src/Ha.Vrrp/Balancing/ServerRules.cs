@@ -81,6 +81,10 @@ internal static class ServerRules
             result.IsGood || (result.IsUnreachable && before.Silent > 0) ? before.Failure : result.Failure);
     }
 
+    /// <summary>Returns the pause before a server's next check.</summary>
+    public static TimeSpan PauseAfter(ServerCheck check, ServerHealth health) =>
+        health is { IsGood: true, InARow: > 0 } ? check.RetryInterval ?? check.Interval : check.Interval;
+
     /// <summary>Takes out a server that has weight 0 or that an administrator has drained.</summary>
     public static ServerStatus WithDrain(ServerStatus status, bool isDrained) =>
         status.State is ServerState.Offline ? status
@@ -123,8 +127,12 @@ internal static class ServerRules
 
     // The number of unanswered checks after which a server is unreachable. An overloaded server drops new connections
     // but serves the open ones, so those are reset only after 10 s.
-    private static int SilentRuns(ServerCheck check) =>
-        Math.Max(check.Fall, (int)Math.Ceiling(TimeSpan.FromSeconds(10) / (check.Timeout + check.Interval)));
+    private static int SilentRuns(ServerCheck check)
+    {
+        var retries = (check.Fall - 1) * (check.Timeout + (check.RetryInterval ?? check.Interval));
+        var remaining = (TimeSpan.FromSeconds(10) - retries - check.Timeout) / (check.Timeout + check.Interval);
+        return check.Fall + Math.Max(0, (int)Math.Ceiling(remaining));
+    }
 
     private static ServerStatus Decide(
         Balancer balancer, ServerStatus status, Func<Server, ServerHealth?> healthOf, Func<Server, ServerRoute> routeOf)

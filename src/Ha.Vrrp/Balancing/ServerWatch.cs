@@ -106,7 +106,7 @@ internal sealed class ServerWatch : IAsyncDisposable
                 }
 
                 Publish(health);
-                await Pause(check.Interval, time);
+                await Pause(ServerRules.PauseAfter(check, health), time);
             }
         }
         catch (OperationCanceledException)

@@ -56,10 +56,8 @@ internal static class KeepalivedServerCheck
         entries.Add(("fall", HoconWriter.Text(Text(retries + 1))));
         if (retries > 0)
         {
-            file.NoteOnce(
-                service,
-                $"{TitleOf(service)} may take out a failed real_server sooner or later than with keepalived, because ha retries a failed check at the normal check interval (delay_loop), not after delay_before_retry. "
-                + "To change that time, adjust 'interval' and 'fall' in each server's check in the generated file");
+            // The defaults are those of keepalived.conf(5).
+            entries.Add(("retry-interval", Seconds(checker.Name is "HTTP_GET" or "SSL_GET" ? "3s" : "1s", "delay_before_retry")));
         }
 
         DropOthers(file, checker);

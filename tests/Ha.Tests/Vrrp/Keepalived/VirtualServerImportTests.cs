@@ -42,6 +42,7 @@ public sealed class VirtualServerImportTests
                       timeout = 5s
                       rise = 1
                       fall = 4
+                      retry-interval = 3s
                     }
                   }
                   192-0-2-22-443 {
