@@ -31,12 +31,13 @@ internal static class BalancerView
                         + $"If {away.Name} has it, that host keeps balancing with its last rules, and ignores health checks and drains until ha runs there again."
                     : $"Balancer {reports[0].Id} gets no traffic, because its listen address ({reports[0].Listen}) is not assigned to any node that runs the balancer.",
                 $"ha why {reports[0].Id}")));
+        var bypassed = all.Where(_ => status.Transition == "settled").SelectMany(reports =>
+            Bypasses(cib, reports[0]).Select(text => new AttentionReply(text, $"ha why {reports[0].Id}"))).ToList();
         return status with
         {
             Balancers = shown,
-            Attention = [.. status.Attention, .. attention],
-            State = shown.Exists(report => report.Active && HasNoServer(report))
-                || (status.Transition == "settled" && all.Exists(reports => IsAddressElsewhere(cib, reports))) ? "DOWN"
+            Attention = [.. status.Attention, .. attention, .. bypassed],
+            State = shown.Exists(report => report.Active && HasNoServer(report)) || bypassed.Count > 0 ? "DOWN"
                 : status.State == "HEALTHY" && attention.Count > 0 ? "DEGRADED" : status.State,
         };
     }
@@ -63,7 +64,7 @@ internal static class BalancerView
         {
             Answer = string.Join(
                 ' ', [reply.Answer, $"The load balancer's listen address is {shown.Listen}. {where}{(names.Count == 0 ? "." : ", and")} {serving}.",
-                    .. reasons, .. problems.Select(Problem)]),
+                    .. reasons, .. problems.Select(Problem), .. Bypasses(cib, shown)]),
             Causes =
             [
                 .. reply.Causes,
@@ -89,22 +90,38 @@ internal static class BalancerView
     private static IEnumerable<BalancerReport> Shown(List<BalancerReport> reports) =>
         reports.Exists(report => report.Active) ? reports.Where(report => report.Active) : reports.Take(1);
 
+    private static IEnumerable<Primitive> HoldersOf(Cib cib, BalancerReport report) =>
+        IPEndPoint.TryParse(report.Listen.Split('/')[0], out var listen)
+            ? VirtualAddresses.HoldersOf(cib.Configuration, listen.Address) : [];
+
     // The resource that has the balancer's address, or its clone.
     private static string AddressOf(Cib cib, BalancerReport report) =>
-        IPEndPoint.TryParse(report.Listen.Split('/')[0], out var listen)
-        && VirtualAddresses.HoldersOf(cib.Configuration, listen.Address).FirstOrDefault() is { Id: var id }
+        HoldersOf(cib, report).FirstOrDefault() is { Id: var id }
             ? cib.Configuration.Resources.OfType<Clone>()
                 .FirstOrDefault(clone => ResourceTree.Of(clone).Any(part => part.Id == id))?.Id ?? id
             : "RESOURCE";
 
-    // True if the address runs only on a node without the balancer.
-    private static bool IsAddressElsewhere(Cib cib, List<BalancerReport> reports)
+    // The nodes that receive the address's traffic, but do not run the balancer. An address on lo belongs to a server
+    // of direct routing, and a virtual router has its address only while it is promoted.
+    private static List<string> NodesWithoutBalancer(Cib cib, BalancerReport report)
     {
         static bool Is(Activity activity, NodeState node, string id) =>
             node.HistoryOf(id) is { } history && ActivityChecks.Of(history) == activity;
-        return !reports.Exists(report => report.Active) && cib.Status.Nodes.Any(node =>
-            Is(Activity.Stopped, node, reports[0].Id) && Is(Activity.Started, node, AddressOf(cib, reports[0])));
+        var holders = HoldersOf(cib, report).Select(cib.Configuration.WithTemplate)
+            .Where(one => one.Parameters.EffectiveValue("nic") != "lo").ToList();
+        return
+        [
+            .. from node in cib.Status.Nodes
+               where Is(Activity.Stopped, node, report.Id) && holders.Exists(one =>
+                   Is(one.Agent is { Type: "virtual-router" } ? Activity.Promoted : Activity.Started, node, one.Id))
+               select node.Name,
+        ];
     }
+
+    private static IEnumerable<string> Bypasses(Cib cib, BalancerReport report) =>
+        NodesWithoutBalancer(cib, report).Select(node =>
+            $"{node} has the listen address ({report.Listen}) of balancer {report.Id}, but does not run the balancer, so the clients that reach {node} are not forwarded. "
+            + $"Let the balancer run there, or keep {AddressOf(cib, report)} off that node.");
 
     private static string MoveAdvice(Cib cib, BalancerReport director, List<BalancerReport> reports) =>
         reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0

@@ -293,6 +293,23 @@ public sealed class ClusterServerTests : IResourceAgents
     }
 
     [Theory]
+    [InlineData("announce = bgp", true)]
+    [InlineData("nic = lo", false)]
+    public void An_anycast_node_without_the_balancer_is_an_outage(string parameter, bool isOutage)
+    {
+        Configure($$"""
+            {{File}}
+            resources.vip.params.{{parameter}}
+            clones.vips.of = vip
+            constraints.location.there { rsc = web-clone, node = n2, score = -INFINITY }
+            """);
+        Do("settle");
+        Publish("n1", "in", "in");
+        var isNamed = Status().Attention.Any(one => one.Text.StartsWith("n2 has the listen address", StringComparison.Ordinal));
+        Assert.Equal((isOutage, isOutage), (Status().State == "DOWN", isNamed));
+    }
+
+    [Theory]
     [InlineData("power")]
     [InlineData("web-clone")]
     public void Servers_cannot_follow_a_fence_device_or_a_balancer(string id) => Assert.Contains(
