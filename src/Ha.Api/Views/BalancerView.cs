@@ -37,7 +37,7 @@ internal static class BalancerView
         {
             Balancers = shown,
             Attention = [.. status.Attention, .. attention, .. bypassed],
-            State = shown.Exists(report => report.Active && HasNoServer(report)) || bypassed.Count > 0 ? "DOWN"
+            State = shown.Exists(report => report.Active && report.HasNoServer()) || bypassed.Count > 0 ? "DOWN"
                 : status.State == "HEALTHY" && attention.Count > 0 ? "DEGRADED" : status.State,
         };
     }
@@ -124,7 +124,7 @@ internal static class BalancerView
             + $"Let the balancer run there, or keep {AddressOf(cib, report)} off that node.");
 
     private static string MoveAdvice(Cib cib, BalancerReport director, List<BalancerReport> reports) =>
-        reports.Find(other => !other.Active && !HasNoServer(other) && other.Problem.Length == 0
+        reports.Find(other => !other.Active && !other.HasNoServer() && other.Problem.Length == 0
             && RoutedAddressRules.HasNoKnownFault(cib, other.Node) && !BreaksAnother(cib, director, other.Node))
             is { } better
             ? $" The balancer on {better.Node} has servers in service. Repair {director.Node}, or move the virtual IP with 'ha move {AddressOf(cib, director)} --to {better.Node}'." : "";
@@ -132,12 +132,9 @@ internal static class BalancerView
     // True if another balancer on the director's address works there, but not on the node.
     private static bool BreaksAnother(Cib cib, BalancerReport director, string node) =>
         BalancerReport.Configured(cib.Configuration)
-            .Select(one => ReportsOf(cib, one.Id).FindAll(report => !HasNoServer(report)))
+            .Select(one => ReportsOf(cib, one.Id).FindAll(report => !report.HasNoServer()))
             .Any(working => !working.Exists(report => report.Node == node) && working.Exists(
                 report => report.Node == director.Node && AddressOf(cib, report) == AddressOf(cib, director)));
-
-    private static bool HasNoServer(BalancerReport report) =>
-        report.Servers.All(server => server.State != BalancerServerReport.In);
 
     private static string Problem(BalancerReport report) => $"Balancer {report.Id} on {report.Node}: {report.Problem}.";
 
@@ -145,7 +142,7 @@ internal static class BalancerView
     // problem with forwarding shows only on the director that has traffic, so it is no reason to suggest a move.
     private static IEnumerable<string> Problems(Cib cib, List<BalancerReport> reports) =>
     [
-        .. reports.Where(report => report.Active && HasNoServer(report))
+        .. reports.Where(report => report.Active && report.HasNoServer())
             .Select(report => $"Balancer {report.Id} on {report.Node} has no backend server in service, and cannot serve new connections to {report.Listen}."
                 + (report.Problem.Length == 0 ? MoveAdvice(cib, report, reports) : "")),
         .. reports.Where(report => report.Problem.Length > 0).Select(Problem),

@@ -58,6 +58,7 @@ internal sealed class EventLog
         lock (_gate)
         {
             _members.Begin(before ?? Status.Empty, changes);
+            var traffic = new TrafficEvents(before ?? Status.Empty);
             foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
             {
                 var happened = _times.Of(committed.Change, at, clockOffset);
@@ -74,6 +75,8 @@ internal sealed class EventLog
                 }
 
                 var items = EventsOf(committed, FencingTargetOf(committed.Change, changes, before))
+                    .Concat(traffic.Of(committed.Change)
+                        .Select(one => New("op", one.Text) with { Node = one.Node, Resource = one.Resource }))
                     .Concat(_members.SummaryOf(committed.Change).Select(text => New("member", text)))
                     .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
                 foreach (var item in items.Take((int)NumbersPerChange))

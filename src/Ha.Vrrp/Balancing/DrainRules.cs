@@ -16,9 +16,6 @@ internal static class DrainRules
             .FirstOrDefault(id => BalancerReport.Published(cib, id).Any(report => report.Listen == listen));
     }
 
-    public static bool HasNoServer(BalancerReport report) =>
-        report.Servers.All(one => one.State != BalancerServerReport.In);
-
     /// <summary>Returns true if the server is in, and the director has no other, not even a fallback server.</summary>
     public static bool IsLastServer(Cib cib, string balancer, string server) => BalancerReport.Published(cib, balancer)
         .Any(report => report.Active && report.Servers.Where(one => one.State is BalancerServerReport.In or "standby")

@@ -60,7 +60,7 @@ internal static class VrrpBalancerCommands
             call.Note($"Server {request.Server} {outcome} in this host's load balancer {request.Balancer}. Run the same command on the other hosts that run this balancer.");
             if (verb == "drain" && Send(call, parsed.GetValue(control)!, new() { Do = "show" }, out _) is { } shown
                 && JsonSerializer.Deserialize(shown, VrrpJson.Default.BalancersReply)!.Balancers
-                    .Any(one => one.Id == request.Balancer && DrainRules.HasNoServer(one)))
+                    .Any(one => one.Id == request.Balancer && one.HasNoServer()))
             {
                 call.Note($"Warning: load balancer {request.Balancer} now has no server in service on this host, so it refuses new connections.");
             }

@@ -19,11 +19,17 @@ public sealed record BalancerReport(
     /// <summary>The prefix of the meta attribute that drains a server. The server's name follows it.</summary>
     public const string DrainedPrefix = "drained-";
 
+    private const string AttributePrefix = "#balancer-";
+
     /// <summary>The agent of load balancers.</summary>
     public static AgentName Agent { get; } = new("ha", null, "balancer");
 
     /// <summary>Returns the name of the node attribute with a balancer's report.</summary>
-    public static string AttributeOf(string balancer) => $"#balancer-{balancer}";
+    public static string AttributeOf(string balancer) => AttributePrefix + balancer;
+
+    /// <summary>Returns the balancer whose report a node attribute holds; null for any other attribute.</summary>
+    public static string? BalancerOf(string attribute) =>
+        attribute.StartsWith(AttributePrefix, StringComparison.Ordinal) ? attribute[AttributePrefix.Length..] : null;
 
     /// <summary>Returns the balancers of a configuration, completed by their templates.</summary>
     public static IEnumerable<Primitive> Configured(Configuration configuration) => configuration.Resources
@@ -43,7 +49,11 @@ public sealed record BalancerReport(
     /// <summary>Returns the value of the node attribute.</summary>
     public string ToText() => JsonSerializer.Serialize(this, BalancerReportJson.Default.BalancerReport);
 
-    private static BalancerReport? Parse(string? text)
+    /// <summary>True if no server gets new connections, not even the fallback server.</summary>
+    public bool HasNoServer() => Servers.All(server => server.State != BalancerServerReport.In);
+
+    /// <summary>Reads the value of the node attribute; null if it is missing or invalid.</summary>
+    public static BalancerReport? Parse(string? text)
     {
         try
         {
