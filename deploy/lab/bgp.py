@@ -55,6 +55,7 @@ class BgpRun:
         self.block_updates()
         self.lose_router()
         self.restart_without_router()
+        self.flap()
         self.anycast()
 
     def start(self) -> None:
@@ -174,22 +175,21 @@ class BgpRun:
         self.net.ha("n1", "cleanup", "www", "--yes")
         self.net.expect_state("n1", "HEALTHY")
 
+    def export(self, host: str, is_on: bool) -> None:
+        if self.daemon == "frr":
+            line = "redistribute connected route-map from-ha" if is_on else "no redistribute connected"
+            commands = ("configure", "router bgp 65010", "address-family ipv4 unicast", line)
+            self.lab.on(host, "vtysh", *(word for command in commands for word in ("-c", command)))
+        else:
+            self.lab.on(host, "birdc", "enable" if is_on else "disable", "direct1")
+
     def lose_export(self) -> None:
         """The holder keeps its sessions, but no longer advertises the address."""
-
-        def export(is_on: bool) -> None:
-            if self.daemon == "frr":
-                line = "redistribute connected route-map from-ha" if is_on else "no redistribute connected"
-                commands = ("configure", "router bgp 65010", "address-family ipv4 unicast", line)
-                self.lab.on(lost, "vtysh", *(word for command in commands for word in ("-c", command)))
-            else:
-                self.lab.on(lost, "birdc", "enable" if is_on else "disable", "direct1")
-
         lost, began = self.holder(), time.monotonic()
-        export(False)
+        self.export(lost, False)
         self.expect("the loss of the export", other_than=lost)
         print(f"{self.daemon}: that took {time.monotonic() - began:.0f} s", flush=True)
-        export(True)
+        self.export(lost, True)
         self.net.ha("n1", "cleanup", "www", "--yes")
         self.net.expect_state("n1", "HEALTHY")
 
@@ -235,6 +235,22 @@ class BgpRun:
         self.expect("a start during an outage of the router's BGP")
         if "failed" in (status := self.net.ha("n1", "status")):
             raise LabError(f"a start has failed:\n{status}")
+
+    def flap(self) -> None:
+        """The holder advertises the address for 3 s of every 10 s. No single loss is long enough for a failover."""
+        lost, began = self.holder(), time.monotonic()
+
+        def has_moved() -> bool:
+            self.export(lost, int(time.monotonic() - began) % 10 in range(7, 10))
+            return any(self.metrics(host) for host in SUBNET if host != lost)
+
+        wait("a failover from a flapping holder", has_moved, every=0.5)
+        self.expect("repeated losses of the route", other_than=lost)
+        if f"vip on {lost} is advertised again" not in (events := self.net.ha("n1", "events")):
+            raise LabError(f"the events do not show the losses:\n{events}")
+        self.export(lost, True)
+        self.net.ha("n1", "cleanup", "www", "--yes")
+        self.net.expect_state("n1", "HEALTHY")
 
     def anycast(self) -> None:
         self.net.apply(documented("announce = bgp") + RESOURCES + CLONE)

@@ -53,8 +53,12 @@ public sealed class RoutedAddressTests
     [InlineData(10, false, true, OcfExit.Failed)]
     [InlineData(3600, false, false, OcfExit.Degraded)]
     [InlineData(3600, true, true, OcfExit.Degraded)]
-    public void A_monitor_fails_only_if_a_failover_would_help(int seconds, bool isCloned, bool hasBetter, int code) =>
-        Assert.Equal(code, RoutedAddressRules.MonitorCode(TimeSpan.FromSeconds(seconds), isCloned, hasBetter));
+    public void A_monitor_fails_only_if_a_failover_would_help(int seconds, bool isCloned, bool hasBetter, int code)
+    {
+        int CodeWith(string? obstacle) =>
+            RoutedAddressRules.MonitorResult(TimeSpan.FromSeconds(seconds), isCloned, hasBetter, () => obstacle).Code;
+        Assert.Equal((code, OcfExit.Degraded), (CodeWith(null), CodeWith("db could not move")));
+    }
 
     [Theory]
     [InlineData(null, true, 18)]

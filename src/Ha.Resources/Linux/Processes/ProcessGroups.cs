@@ -2,8 +2,8 @@ using System.Globalization;
 
 namespace Ha.Resources.Linux.Processes;
 
-/// <summary>Finds the process groups of a program that has no cgroup. timeout(1) and shells with job control start
-/// their own, which a signal to the program's group would miss.</summary>
+/// <summary>Finds the process groups of a program that has no cgroup. timeout(1) and shells with job control create
+/// new groups, which must be signaled separately.</summary>
 internal static class ProcessGroups
 {
     private const int MaxProcesses = 4096;

@@ -107,6 +107,17 @@ public sealed class DirectorTests
                 At(0, ServerState.In), At(1, ServerState.Failing), At(10, ServerState.Unreachable),
                 At(11, ServerState.Failing), At(20, ServerState.In), At(30, ServerState.In),
             ]);
+
+        // The third loss in a row settles sooner, and one after a quiet minute does not.
+        string LossAt(int second)
+        {
+            At(second, ServerState.Failing);
+            var readiness = At(second + 7, ServerState.Failing);
+            At(second + 8, ServerState.In);
+            return readiness;
+        }
+
+        Assert.Equal(["changing", "no-servers", "changing"], [LossAt(40), LossAt(50), LossAt(130)]);
     }
 
     [Theory]

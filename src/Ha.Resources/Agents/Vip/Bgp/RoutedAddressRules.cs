@@ -32,6 +32,7 @@ public static class RoutedAddressRules
     private const string NotAdvertised = " is not advertised, because ";
 
     private static readonly TimeSpan s_restartWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_aggregateWait = TimeSpan.FromSeconds(1);
 
     // Covers the stops of the address and its dependents.
     private static readonly TimeSpan s_recoveryTime = TimeSpan.FromMinutes(5);
@@ -47,7 +48,7 @@ public static class RoutedAddressRules
     public static uint Metric(long intendedAt, bool isCloned) =>
         (uint)(isCloned ? HighestMetric : Math.Max(1, HighestMetric - intendedAt));
 
-    /// <summary>Returns the exit code of a start or monitor; null if <see cref="MonitorCode"/> decides.</summary>
+    /// <summary>Returns the exit code of a start or monitor; null if <see cref="MonitorResult"/> decides.</summary>
     /// <remarks>A queued route is no failure. The next node would queue it too, until the address is banned from
     /// all.</remarks>
     internal static int? ImmediateCode(Advertisement advertisement, bool isStart) => advertisement switch
@@ -57,11 +58,18 @@ public static class RoutedAddressRules
         _ => isStart ? OcfExit.Failed : null,
     };
 
-    /// <summary>Returns the exit code of a monitor that finds the address unadvertised.</summary>
+    /// <summary>Returns the exit code and status message of a monitor that finds the address unadvertised.</summary>
     /// <remarks>It fails only if a failover would help. If the routers themselves are down, a failure would stop the
     /// address and its dependents, and the failed starts would ban it from every node.</remarks>
-    public static int MonitorCode(TimeSpan unadvertisedFor, bool isCloned, bool hasBetterNode) =>
-        unadvertisedFor >= Grace && !isCloned && hasBetterNode ? OcfExit.Failed : OcfExit.Degraded;
+    /// <param name="obstacleOf">Returns why the scheduler would not move the address; null if it would.</param>
+    public static (int Code, string? Note) MonitorResult(
+        TimeSpan unadvertisedFor, bool isCloned, bool hasBetterNode, Func<string?> obstacleOf) =>
+        unadvertisedFor < Grace || isCloned || !hasBetterNode ? (OcfExit.Degraded, null)
+        : obstacleOf() is { } obstacle ? (OcfExit.Degraded, ObstacleNote(obstacle)) : (OcfExit.Failed, null);
+
+    /// <summary>True if the router has a new route, because a stalled session would have been detected.</summary>
+    internal static bool HasArrived(Advertisement advertisement, TimeSpan sinceStart) =>
+        advertisement is Advertisement.Sent or Advertisement.Aggregated && sinceStart >= Grace;
 
     /// <summary>Returns how long a start waits for its address to be advertised. The wait ends before the operation's
     /// timeout, so that the result has a reason.</summary>
@@ -105,7 +113,7 @@ public static class RoutedAddressRules
     /// <summary>True if a start need not wait any longer. An aggregate may precede the address's own route, so it
     /// counts only after a second.</summary>
     internal static bool EndsStart(Advertisement advertisement, TimeSpan waited) => advertisement == Advertisement.Sent
-        || (advertisement == Advertisement.Aggregated && waited >= s_restartWait);
+        || (advertisement == Advertisement.Aggregated && waited >= s_aggregateWait);
 
     /// <summary>Counts the consecutive rounds, a second apart, in which each backlog was unchanged, and returns the
     /// peers that have made no progress for longer than ordinary packet loss explains.</summary>
@@ -116,7 +124,7 @@ public static class RoutedAddressRules
         return (rounds, [.. rounds.Where(pair => pair.Value >= StalledRounds).Select(pair => pair.Key.Peer)]);
     }
 
-    internal static string ObstacleNote(string obstacle) =>
+    private static string ObstacleNote(string obstacle) =>
         $"the virtual IP does not fail over, because {obstacle}; repair BGP on this node, or remove the ban or failure that 'ha why' shows for a node with a BGP session";
 
     internal static string NameOf(AddressFamily family) => family == AddressFamily.InterNetwork ? "ipv4" : "ipv6";

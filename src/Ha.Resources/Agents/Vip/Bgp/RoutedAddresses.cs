@@ -14,9 +14,8 @@ internal sealed class RoutedAddresses(
     private static readonly TimeSpan s_reportWait = TimeSpan.FromSeconds(3);
 
     private readonly SessionWatch _sessions = new(facts, committed, time, daemon);
-
-    // The timestamp at which a monitor first found each resource's address unadvertised.
-    private readonly ConcurrentDictionary<string, long> _unadvertisedSince = new(StringComparer.Ordinal);
+    private readonly long _origin = time.GetTimestamp();
+    private readonly ConcurrentDictionary<string, RouteOutages> _outages = new(StringComparer.Ordinal);
 
     // The timestamp of each resource's last failed monitor, until its next start.
     private readonly ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
@@ -63,24 +62,25 @@ internal sealed class RoutedAddresses(
             _ => (Advertisement.Sent, ""),
         };
         var id = InstanceId.ResourceOf(request.ResourceId);
+        var outages = _outages.GetValueOrDefault(id);
         if (RoutedAddressRules.ImmediateCode(advertisement, request.Action == OperationName.Start) is { } immediate)
         {
-            _unadvertisedSince.TryRemove(request.ResourceId, out _);
+            _outages[id] = outages.Ended(isRecovered: request.Action == OperationName.Monitor);
             _predicted.TryRemove(id, out _);
             _sessions.SetNote(id, advertisement == Advertisement.Aggregated ? RoutedAddressRules.AggregateNote : null);
             return (immediate, immediate == OcfExit.Ok ? "" : reason);
         }
 
-        var duration = time.GetElapsedTime(_unadvertisedSince.GetOrAdd(request.ResourceId, time.GetTimestamp()));
-        var code = RoutedAddressRules.MonitorCode(duration, IsCloned(request), HasBetterNode(request, vip.Address));
-        var obstacle = code == OcfExit.Failed ? ObstacleOf(id) : null;
-        _sessions.SetNote(id, obstacle is null ? null : RoutedAddressRules.ObstacleNote(obstacle));
-        if (code != OcfExit.Failed || obstacle is not null)
+        var hasBetterNode = HasBetterNode(request, vip.Address);
+        _outages[id] = outages = outages.Lost(time.GetElapsedTime(_origin), hasBetterNode);
+        var (code, note) = RoutedAddressRules.MonitorResult(
+            outages.Duration, IsCloned(request), hasBetterNode, () => ObstacleOf(id));
+        _sessions.SetNote(id, note);
+        if (code == OcfExit.Failed)
         {
-            return (OcfExit.Degraded, reason);
+            _failedAt[request.ResourceId] = time.GetTimestamp();
         }
 
-        _failedAt[request.ResourceId] = time.GetTimestamp();
         return (code, reason);
     }
 
@@ -119,7 +119,7 @@ internal sealed class RoutedAddresses(
     {
         var isNew = _unconfirmedSince.TryGetValue(request.ResourceId, out var since);
         var (advertisement, reason) = await Query(vip, isNew, cancel);
-        if (isNew && advertisement != Advertisement.None && time.GetElapsedTime(since) >= RoutedAddressRules.Grace)
+        if (isNew && RoutedAddressRules.HasArrived(advertisement, time.GetElapsedTime(since)))
         {
             _unconfirmedSince.TryRemove(request.ResourceId, out _);
         }

@@ -109,7 +109,9 @@ internal sealed class SessionWatch(
             }
         }
 
-        foreach (var (id, note) in _notes.Where(pair => pair.Value is not null))
+        // In maintenance mode, no monitor keeps these messages current.
+        foreach (var (id, note) in _notes
+            .Where(one => one.Value is not null && !facts.IsUnmanaged(one.Key, facts.Self)))
         {
             attributes[$"vip-note-{id}"] = note!;
         }
