@@ -18,8 +18,11 @@ internal static class BalancerReader
     private static readonly TimeSpan s_day = TimeSpan.FromDays(1);
 
     /// <summary>Reads the balancers section of a file for <c>ha vrrp run</c>.</summary>
-    public static ValueList<Balancer> ReadStandalone(FileScope root)
+    /// <param name="scriptUser">The account for the check scripts that name none; empty for the default.</param>
+    public static ValueList<Balancer> ReadStandalone(FileScope root, string scriptUser)
     {
+        Server WithUser(Server server) => server.Check is { Command.IsEmpty: false, User: "" } check
+            ? server with { Check = check with { User = scriptUser } } : server;
         var balancers = new List<Balancer>();
         foreach (var (id, body, _) in root.Objects(BalancerSchema.Key))
         {
@@ -31,7 +34,7 @@ internal static class BalancerReader
 
             if (Read(id, body) is { } balancer)
             {
-                balancers.Add(balancer);
+                balancers.Add(balancer with { Servers = balancer.Servers.Select(WithUser).ToValueList() });
             }
         }
 

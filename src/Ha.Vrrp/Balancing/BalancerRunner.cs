@@ -195,6 +195,7 @@ internal sealed class BalancerRunner(
             (problem, shown) = problem.Length > 0 ? (problem, shown) : _traffic.Report(balancer, shown, now);
         }
 
+        problem = problem.Length == 0 ? ServerRules.CheckProblem(_watches.Values.Select(one => one.Health)) : problem;
         problem = problem.Length == 0 ? _candidates.Problem : problem;
         problem = problem.Length == 0 ? Strays.Problem() : problem;
         var report = new BalancerReport(

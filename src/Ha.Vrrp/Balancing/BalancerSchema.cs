@@ -42,7 +42,8 @@ internal static class BalancerSchema
         Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP health check, such as [200, 300-399]; by default 200-299"),
         Of("command", ValueKind.List, "",
             "Script and its arguments, run without a shell; exit status 0 means success. It gets the environment variables HA_BALANCER, HA_SERVER, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
-        Of("user", ValueKind.Text, "", "Account that runs the check's script, as USER or USER:GROUP; by default the user keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
+        Of("user", ValueKind.Text, "", "Account that runs the check's script, as USER or USER:GROUP; "
+            + "by default vrrp.script-user (only without a cluster), then the user keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
         Of("address", ValueKind.Text, "", "Address that the health check connects to, if it differs from the backend server's address"),
         Of("port", ValueKind.Integer, "", "Port that the health check connects to, if it differs from the backend server's port"),
         Of("interval", ValueKind.Duration, "300ms", "Pause between runs of the check, at least 100ms; for a script the default is 1s"),

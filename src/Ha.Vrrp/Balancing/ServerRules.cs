@@ -64,7 +64,8 @@ internal sealed record ServerStatus(Server Server, ServerState State = ServerSta
 /// <param name="InARow">The number of consecutive results that contradict <paramref name="IsGood"/>.</param>
 /// <param name="Silent">The number of consecutive checks that the host did not answer.</param>
 /// <param name="Failure">The reason of the last failure.</param>
-internal sealed record ServerHealth(bool IsGood, int InARow, int Silent, string Failure);
+/// <param name="WhyUnchecked">Why the last check of a healthy server could not run; null if it ran.</param>
+internal sealed record ServerHealth(bool IsGood, int InARow, int Silent, string Failure, string? WhyUnchecked = null);
 
 /// <summary>Decides which servers get new connections, and which keep their existing ones.</summary>
 internal static class ServerRules
@@ -72,6 +73,11 @@ internal static class ServerRules
     /// <summary>Returns the health after one more result. The first result takes effect at once.</summary>
     public static ServerHealth Update(ServerCheck check, ServerHealth? before, ProbeResult result)
     {
+        if (result.IsNotRun && before is { IsGood: true })
+        {
+            return before with { WhyUnchecked = result.Failure };
+        }
+
         before ??= new ServerHealth(result.IsGood, 0, 0, "");
         var inARow = result.IsGood == before.IsGood ? 0 : before.InARow + 1;
         var isTurning = inARow >= (result.IsGood ? check.Rise : check.Fall);
@@ -80,6 +86,11 @@ internal static class ServerRules
             result.IsUnreachable ? Math.Min(before.Silent + 1, SilentRuns(check)) : 0,
             result.IsGood || (result.IsUnreachable && before.Silent > 0) ? before.Failure : result.Failure);
     }
+
+    /// <summary>Returns a message if a server stays in although its check cannot run; otherwise empty.</summary>
+    public static string CheckProblem(IEnumerable<ServerHealth?> servers) =>
+        servers.Select(health => health?.WhyUnchecked).OfType<string>().FirstOrDefault() is { } reason
+            ? $"backend servers stay in service even if they fail, until their health check can run again: {reason}" : "";
 
     /// <summary>Returns the pause before a server's next check.</summary>
     public static TimeSpan PauseAfter(ServerCheck check, ServerHealth health) =>

@@ -51,11 +51,12 @@ public static class VrrpReader
         if (document.Root is HoconObject root)
         {
             var scope = new FileScope(root, "", context);
-            section = scope.Object("vrrp") is { } vrrp ? Read(vrrp) : null;
+            var user = "";
+            section = scope.Object("vrrp") is { } vrrp ? Read(vrrp, out user) : null;
 
             // The balancers of a cluster's file belong to the cluster.
             if (root.Fields.All(field => field.Name is not ("cluster" or "resources"))
-                && BalancerReader.ReadStandalone(scope) is { IsEmpty: false } balancers)
+                && BalancerReader.ReadStandalone(scope, user) is { IsEmpty: false } balancers)
             {
                 section = (section ?? new VrrpSection()) with { Balancers = balancers };
             }
@@ -82,9 +83,11 @@ public static class VrrpReader
         return (all.Any(item => item.Severity == Severity.Error) ? null : section, all);
     }
 
-    internal static VrrpSection Read(FileScope vrrp)
+    internal static VrrpSection Read(FileScope vrrp) => Read(vrrp, out _);
+
+    private static VrrpSection Read(FileScope vrrp, out string scriptUser)
     {
-        var user = AccountOf(vrrp, "script-user");
+        var user = scriptUser = AccountOf(vrrp, "script-user");
         var checks = vrrp.Objects("checks").Select(item => CheckOf(item.Id, item.Body, user)).ToList();
         var names = checks.Select(check => check.Id).ToList();
         var routers = vrrp.Objects("routers").Select(item => RouterOf(item.Id, item.Body, names, user)).ToList();

@@ -35,6 +35,9 @@ internal readonly record struct ProbeResult(string Failure, bool IsUnreachable =
 {
     public static ProbeResult Passed => new("");
 
+    /// <summary>True if the check's script could not be started, so the result shows nothing about a server.</summary>
+    public bool IsNotRun { get; init; }
+
     public bool IsGood => Failure.Length == 0;
 }
 

@@ -45,7 +45,7 @@ internal static unsafe class ScriptAccount
         if (account.User == 0)
         {
             return ScriptSecurity.Problem(command) is { } problem
-                ? $"refusing to run the script as root, because {problem}; make the path writable only by root, or run the script as another user (set 'script-user'; a health check can also set its own 'user')"
+                ? $"refusing to run the script as root, because {problem}; make the path writable only by root, or run the script as another user (set 'user' in the check, or 'notify-user' for a notify script)"
                 : "";
         }
 

@@ -46,7 +46,7 @@ public static partial class ScriptChecks
     internal static string? WhyCannotRun(ServerCheck check) =>
         check.Command.IsEmpty ? null : WhyCannotRun(check.User, check.Command);
 
-    private static string? WhyCannotRun(string user, IReadOnlyList<string> command) =>
+    internal static string? WhyCannotRun(string user, IReadOnlyList<string> command) =>
         ScriptAccount.Prepare(user, [.. command], out _) is [_, ..] refusal ? refusal : WhyNotExecutable(command);
 
     private static string? ProblemOf(string user, IReadOnlyList<string> command) =>

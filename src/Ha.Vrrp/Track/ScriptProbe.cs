@@ -16,13 +16,16 @@ internal static class ScriptProbe
     {
         if (ScriptAccount.Prepare(user, command, out var whole) is { Length: > 0 } refusal)
         {
-            return new(refusal);
+            return new(refusal) { IsNotRun = true };
         }
 
         var end = await ChildProcess.Run(whole[0], whole, environment, "", timeout, cancel, KeptBytes);
-        return new(
-            end.SpawnError != 0 ? $"{command[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
-            : end.TimedOut ? $"the script timed out after {timeout.TotalMilliseconds:F0} ms"
+
+        // setpriv and env exit with 126 or 127 if they cannot execute the script.
+        var whyNotRun = end.SpawnError != 0 ? $"{command[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
+            : end.ExitCode is 126 or 127 ? ScriptChecks.WhyCannotRun(user, command) : null;
+        return whyNotRun is not null ? new(whyNotRun) { IsNotRun = true } : new(
+            end.TimedOut ? $"the script timed out after {timeout.TotalMilliseconds:F0} ms"
             : end.Signal != 0 ? $"the script was killed by signal {end.Signal}"
             : end.ExitCode != 0 ? $"the script exited with status {end.ExitCode}" : "");
     }

@@ -231,6 +231,12 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.Equal(ExitCode.Failed, second.ExitCode);
         Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
         Assert.DoesNotContain("Restored", director.Log, StringComparison.Ordinal);
+
+        File.Delete(script);
+        await Eventually.TrueAsync(async () =>
+            (await Lan.Vrrp(director, "balancers")).Out.Contains("can run again", StringComparison.Ordinal));
+        Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
+        Assert.Contains("now has no server", $"{await Lan.Vrrp(director, "drain w}#* {a}")}", StringComparison.Ordinal);
     }
 
     [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]

@@ -1,9 +1,11 @@
 using System.Net;
 using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Config;
+using Ha.Vrrp.Track;
 
 namespace Ha.Tests.Vrrp.Balancing;
 
-/// <summary>A change to a check script that cannot run.</summary>
+/// <summary>Check scripts that cannot run, and their accounts.</summary>
 public sealed class DeferredCheckTests
 {
     private static readonly ServerCheck s_script = new() { Command = ["/new"] };
@@ -25,6 +27,32 @@ public sealed class DeferredCheckTests
     [Fact]
     public void A_new_server_is_not_used_without_a_check() =>
         Assert.Equal(With(s_script), DeferredChecks.Apply(With(s_script), [], _ => "missing").Servers);
+
+    [Fact]
+    public void A_script_that_can_no_longer_run_changes_no_server_and_is_reported()
+    {
+        var refused = new ProbeResult("unsafe owner") { IsNotRun = true };
+        ServerHealth? After(params ProbeResult[] results) =>
+            results.Aggregate((ServerHealth?)null, (health, result) => ServerRules.Update(s_script, health, result));
+        var kept = After(ProbeResult.Passed, refused, refused, refused)!;
+        Assert.True(kept.IsGood);
+        Assert.EndsWith("unsafe owner", ServerRules.CheckProblem([null, kept]), StringComparison.Ordinal);
+        Assert.Empty(ServerRules.CheckProblem([After(ProbeResult.Passed, refused, ProbeResult.Passed)]));
+        Assert.False(After(refused, refused)!.IsGood);
+    }
+
+    [Fact]
+    public void A_script_without_its_own_user_runs_as_the_script_user()
+    {
+        var (section, _) = VrrpReader.ReadFile("vrrp.conf", [.. """
+            vrrp.script-user = nobody
+            balancers.www {
+              listen = "192.0.2.100:80", check.command = [/check]
+              servers { a.address = 192.0.2.1, b { address = 192.0.2.2, check.user = mail } }
+            }
+            """u8]);
+        Assert.Equal(["nobody", "mail"], section!.Balancers[0].Servers.Select(server => server.Check!.User));
+    }
 
     private static List<ServerStatus> With(ServerCheck? check) =>
         [new ServerStatus(new Server("a", IPEndPoint.Parse("192.0.2.1:80"), 1, check))];
