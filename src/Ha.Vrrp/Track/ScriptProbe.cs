@@ -24,9 +24,39 @@ internal static class ScriptProbe
         // setpriv and env exit with 126 or 127 if they cannot execute the script.
         var whyNotRun = end.SpawnError != 0 ? $"{command[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
             : end.ExitCode is 126 or 127 ? ScriptChecks.WhyCannotRun(user, command) : null;
+        if (whyNotRun is null && end is { TimedOut: false, Signal: 0, ExitCode: not 0 })
+        {
+            whyNotRun = await WhyUnreadable(command, user, end.Errors, timeout, cancel);
+        }
+
         return whyNotRun is not null ? new(whyNotRun) { IsNotRun = true } : new(
             end.TimedOut ? $"the script timed out after {timeout.TotalMilliseconds:F0} ms"
             : end.Signal != 0 ? $"the script was killed by signal {end.Signal}"
             : end.ExitCode != 0 ? $"the script exited with status {end.ExitCode}" : "");
+    }
+
+    // Each interpreter has its own exit status for a script that it cannot open, and a script can print the same error
+    // about another file. So the error is only the reason to test the user's access.
+    private static async Task<string?> WhyUnreadable(
+        IReadOnlyList<string> command, string user, string errors, TimeSpan timeout, CancellationToken cancel)
+    {
+        if (!errors.Contains("Permission denied", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        // The later arguments of an interpreter may be the very files that the script checks.
+        var run = ScriptSecurity.WithoutEnv(command);
+        var script = run.Count > 1 && ScriptSecurity.FilesOf(run).Contains(run[1]) ? run[1] : run[0];
+        if (!errors.Contains(script, StringComparison.Ordinal)
+            || ScriptAccount.Prepare(user, ["/usr/bin/test", "-r", script], out var test).Length > 0)
+        {
+            return null;
+        }
+
+        var end = await ChildProcess.Run(test[0], test, NotifyEnvironment.Minimal, "", timeout, cancel, KeptBytes);
+        return end is { SpawnError: 0, TimedOut: false, ExitCode: 1 }
+            ? $"{script} cannot run, because the check's user may not read it; correct the permissions of the file and its directories"
+            : null;
     }
 }

@@ -15,14 +15,17 @@ internal static class ScriptSecurity
     /// <summary>Returns a description of the first path that a non-root user can modify, or null if there is
     /// none.</summary>
     /// <param name="command">The executable's absolute path, followed by its arguments.</param>
-    public static string? Problem(IReadOnlyList<string> command)
+    public static string? Problem(IReadOnlyList<string> command) =>
+        FilesOf(command).Select(ProblemOf).FirstOrDefault(problem => problem is not null);
+
+    /// <summary>Returns the programs and scripts that a command executes.</summary>
+    public static IEnumerable<string> FilesOf(IReadOnlyList<string> command)
     {
         var run = WithoutEnv(command);
         var name = Path.GetFileName(run[0]).TrimEnd([.. "0123456789."]);
         var scripts = s_interpreters.Contains(name, StringComparer.Ordinal)
             ? run.Skip(1).Where(word => word.StartsWith('/') && IsRegularFile(word)) : [];
-        return scripts.Prepend(run[0]).Prepend(command[0]).Select(ProblemOf)
-            .FirstOrDefault(problem => problem is not null);
+        return scripts.Prepend(run[0]).Prepend(command[0]).Distinct();
     }
 
     /// <summary>Returns the command that env would execute, with its program looked up in the scripts' PATH. Other
