@@ -180,14 +180,14 @@ class Lab:
         return process
 
     def power_acts(self, since):
-        """What the power switch did after a time: (asked at, done at, action, host, answer)."""
+        """The off and reboot requests after a time: (asked at, done at, action, host, answer). An on is no fencing."""
         acts = []
         for line in read(os.path.join(self.folder, "power.log")).splitlines():
             try:
                 act = json.loads(line)
             except ValueError:
                 continue
-            if act["from"] >= since:
+            if act["from"] >= since and act["action"] != "on":
                 acts.append(act)
         return acts
 

@@ -174,7 +174,8 @@ internal sealed class Lab : IDisposable
 
     /// <summary>How often the power switch ended a host.</summary>
     public int PowerActs() => File.ReadLines($"/tmp/ha-lab-{_prefix}/power.log")
-        .Count(line => line.Contains("\"answer\": \"ok\"", StringComparison.Ordinal));
+        .Count(line => line.Contains("\"answer\": \"ok\"", StringComparison.Ordinal)
+            && !line.Contains("\"action\": \"on\"", StringComparison.Ordinal));
 
     /// <summary>Starts a look from outside at who has the address and the server; returns when it sees.</summary>
     public Witness Watch()
