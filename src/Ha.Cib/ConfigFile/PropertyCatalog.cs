@@ -75,8 +75,8 @@ public static class PropertyCatalog
         new("fencing-watchdog-timeout", ValueKind.Duration, "0",
             "Time after which an unreachable node is assumed to have been reset by its watchdog. 0 disables watchdog fencing, and -1 means twice the watchdog's timeout",
             ["-1"], "stonith-watchdog-timeout"),
-        new("startup-fencing", ValueKind.Boolean, "true", "Whether to fence nodes that have never joined the cluster. The default is true if the cluster "
-            + "uses corosync, and false if it uses ha's built-in cluster communication"),
+        new("startup-fencing", ValueKind.Boolean, "true", "Whether to fence nodes that have never joined the cluster. The default shown applies only "
+            + "with corosync. With ha's built-in cluster communication (the embedded engine), the default is false"),
         new("concurrent-fencing", ValueKind.Boolean, "true", "Whether several nodes may be fenced at the same time"),
         new("priority-fencing-delay", ValueKind.Duration, "0",
             "Delay before fencing the node whose resources have the higher total priority, so that it survives when two nodes try to fence each other"),

@@ -103,7 +103,7 @@ public static class SchemaCatalog
     public static SchemaSection Device { get; } = new("fencing.ID", "A fence device, which powers off or isolates a failed node",
     [
         Text("agent", "The fence agent, such as fence_ipmilan; required"),
-        List("targets", "The nodes that the device can fence (default: those in target-map, or those that the device reports)"),
+        List("targets", "The nodes that the device can fence (default: those in target-map, or all nodes if there is no target-map)"),
         Object("target-map", "For each node, its plug number or name on the device, such as n1 = 3"),
         new("delay-base", ValueKind.Duration, "0", "Fixed delay before fencing, so that two nodes do not fence each other at the same time"),
         new("delay-max", ValueKind.Duration, "0", "Upper limit of a random delay before fencing, so that two nodes do not fence each other at the same time"),

@@ -50,7 +50,7 @@ internal static class CommandManual
         new("", "", """
             HaCluster is a high-availability cluster manager. It monitors resources such as services, virtual IPs and
             databases, and fails them over to another node when they or their host fail. It fences a failed node first,
-            so that a resource never runs twice.
+            so that a failover does not start a second copy of a resource.
 
             Commands can be run on any node. At a terminal, a command that changes the cluster waits until the cluster
             has carried out the change. In a script it returns once the change is accepted, unless --wait is given, and
