@@ -16,10 +16,11 @@ public sealed class TakeoverTests
     [Fact, Requires(Need.Corosync), Trait("Tier", "full/databases")]
     public void Pgsql_takes_over() => Judge("ours-pgsql", Engine.Corosync, "killed,switch,off");
 
+    // The engine matters only for noticing a lost host, so corosync gets one such fault.
     [Theory, Requires(Need.Corosync), Trait("Tier", "full/databases")]
-    [InlineData(Engine.Embedded)]
-    [InlineData(Engine.Corosync)]
-    public void Our_own_agent_takes_over(Engine engine) => Judge("ours", engine, "killed,switch,frozen");
+    [InlineData(Engine.Embedded, "killed,switch,frozen")]
+    [InlineData(Engine.Corosync, "frozen")]
+    public void Our_own_agent_takes_over(Engine engine, string faults) => Judge("ours", engine, faults);
 
     private static void Judge(string stack, Engine engine, string faults)
     {
