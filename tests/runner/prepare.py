@@ -1,6 +1,7 @@
 """Installs and builds what the tests of a tier need."""
 
 import shutil
+from pathlib import Path
 
 from runner import conda
 from runner.paths import ARTIFACTS, UNPACKED_PACKAGE
@@ -26,6 +27,7 @@ DEBIAN_PACKAGES = {
     "full/manual": f"{LAB} debootstrap curl postgresql-client-15 wrk iperf3",
     **dict.fromkeys(STORAGE_TIERS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs"),
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
+    "full/rivals": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI}",
 }
 DEBIAN_RELEASES = {"full/packages": ("bookworm", "trixie"), "full/benchmarks": ("bookworm",)}
 
@@ -51,13 +53,18 @@ def build(stage: Stage, targets: list[str]) -> None:
         stage.check("dotnet", "build", target, "-v", "q", "-nologo", "-clp:NoSummary", env=FAST_JIT)
 
 
-def package(stage: Stage) -> None:
-    """Builds the Debian package and unpacks it, so that the lab runs the program that users get."""
+def package(stage: Stage, prebuilt: Path | None) -> None:
+    """Builds or copies the Debian package and unpacks it, so that the lab runs the program that users get."""
+    copy = ARTIFACTS / prebuilt.name if prebuilt else None
+    if prebuilt and copy and not (copy.exists() and copy.samefile(prebuilt)):
+        stage.check("cp", "--remove-destination", "--", prebuilt, copy)
     for old in ARTIFACTS.glob("ha_*.deb"):
-        old.unlink()
+        if old != copy:
+            old.unlink()
     shutil.rmtree(UNPACKED_PACKAGE, ignore_errors=True)
-    # The build stage has already run the analyzers over the same sources.
-    stage.check("deploy/package", "quick", env={**FAST_JIT, "RunAnalyzers": "false"})
+    if not prebuilt:
+        # The build stage has already run the analyzers over the same sources.
+        stage.check("deploy/package", "quick", env={**FAST_JIT, "RunAnalyzers": "false"})
     built = next(ARTIFACTS.glob("ha_*.deb"), None)
     if built is None:
         raise StageError("deploy/package did not create artifacts/ha_*.deb.")

@@ -1,51 +1,97 @@
-"""Records the finished suites of ./test full, so that an interrupted run can be resumed on the same commit."""
+"""Records the result of each suite of ./test full with the sources that it tested, for --resume."""
 
-import json
-import subprocess
 import threading
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from functools import cache
+from pathlib import Path
 
-from runner.paths import ARTIFACTS, ROOT
+from runner import store
+from runner.affected import AffectedAreas
+from runner.changes import Checkout, GitError, Snapshot
+from runner.errors import UsageError
+from runner.paths import ARTIFACTS
 from runner.stage import Stage
+from runner.tiers import Suite
 
 FILE = ARTIFACTS / "full-run.json"
 
 
+@dataclass(frozen=True)
+class Result:
+    seconds: float
+    passed: int
+    failed: int
+    sources: Snapshot
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """What --resume does with a suite: it keeps the result, or runs the suite if there is none."""
+
+    kept: Result | None
+    reason: str
+
+
 class Progress:
-    def __init__(self) -> None:
-        self._commit = _clean_commit()
-        self._finished: dict[str, tuple[float, int, int]] = {}
+    def __init__(self, checkout: Checkout, file: Path = FILE) -> None:
+        self._checkout, self._file = checkout, file
         self._lock = threading.Lock()
+        self._results: dict[str, Result] = {}
+        for name, fields in store.load(file).items():
+            # A damaged entry only means that its suite runs again.
+            with suppress(KeyError, TypeError):
+                self._results[name] = Result(**fields | {"sources": Snapshot(**fields["sources"])})
+        # Taken before the build, so that a file that is edited during the run counts as untested.
+        self._sources: Snapshot | None = None
+        with suppress(GitError):
+            self._sources = checkout.snapshot()
 
-    def load(self) -> bool:
-        """Returns False if no run of this commit is recorded, or the working tree has changes."""
-        try:
-            record = json.loads(FILE.read_text(encoding="utf8"))
-        except (OSError, ValueError):
-            return False
-        self._finished = record["finished"]
-        return bool(self._commit) and record["commit"] == self._commit
+    def judge(self, suites: list[Suite], table: AffectedAreas, retries_failed: bool) -> dict[Suite, Verdict]:
+        """Decides which results still hold. A failure holds as well, because resuming is not a retry."""
+        if self._sources is None:
+            raise UsageError("Cannot resume, because git cannot read this checkout. Run without --resume.")
+        if not self._results:
+            raise UsageError("Cannot resume, because this checkout has no recorded result. Run without --resume.")
 
-    def finished(self, name: str) -> Stage | None:
-        """Returns a suite's recorded result. A failure counts as well: resuming is not a retry."""
-        return Stage(name, ARTIFACTS, *self._finished[name]) if name in self._finished else None
+        @cache
+        def reasons(commit: str, uncommitted: tuple[tuple[str, str], ...]) -> dict[str, str]:
+            return table.reasons(self._checkout.changed_since_snapshot(Snapshot(commit, dict(uncommitted))))
+
+        def verdict(suite: Suite) -> Verdict:
+            result = self._results.get(suite.name)
+            if result is None:
+                return Verdict(None, "no result is recorded")
+            commit = result.sources.commit
+            try:
+                reason = reasons(commit, tuple(result.sources.uncommitted.items())).get(suite.area)
+            except GitError:
+                return Verdict(None, f"git cannot compare with {commit[:8]}, on which it ran")
+            if reason:
+                return Verdict(None, f"{reason} since it ran")
+            if result.failed and retries_failed:
+                return Verdict(None, f"it failed on {commit[:8]}")
+            outcome = "failed" if result.failed else "passed"
+            return Verdict(result, f"it {outcome} on {commit[:8]}, and no later change affects it")
+
+        return {suite: verdict(suite) for suite in suites}
+
+    def forget(self, suites: list[Suite]) -> None:
+        """Drops the results of suites that are about to run, so that --resume runs them after an interruption."""
+        with self._lock:
+            for suite in suites:
+                self._results.pop(suite.name, None)
+            self._save()
 
     def record(self, stage: Stage) -> None:
         with self._lock:
-            self._finished[stage.name] = (stage.seconds, stage.passed, stage.failed)
-            written = FILE.with_suffix(".new")
-            written.write_text(json.dumps({"commit": self._commit, "finished": self._finished}), encoding="utf8")
-            written.replace(FILE)
+            if self._sources:
+                self._results[stage.name] = Result(stage.seconds, stage.passed, stage.failed, self._sources)
+                self._save()
 
     def close(self) -> None:
         """Stops recording, because the suites that an interruption ends have not failed."""
         self._lock.acquire()
 
-
-def _clean_commit() -> str:
-    def git(*words: str) -> str:
-        return subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, check=True).stdout.strip()
-
-    try:
-        return "" if git("status", "--porcelain") else git("rev-parse", "HEAD")
-    except (OSError, subprocess.CalledProcessError):
-        return ""
+    def _save(self) -> None:
+        store.save(self._file, {name: asdict(result) for name, result in self._results.items()})

@@ -14,6 +14,7 @@ class Report:
     def __init__(self) -> None:
         self.repeat_commands: list[str] = []
         self._stages: list[Stage] = []
+        self._adopted: set[str] = set()
         self._start = time.monotonic()
         self._directory = LOGS / f"{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
 
@@ -40,21 +41,22 @@ class Report:
         return not stage.failed
 
     def adopt(self, stage: Stage) -> None:
-        """Counts a stage that finished before the run was interrupted."""
+        """Counts a stage whose result --resume keeps."""
         self._stages.append(stage)
-        print(f"== {stage.name}: {_outcome(stage)} before the interruption", flush=True)
+        self._adopted.add(stage.name)
 
     def finish(self) -> int:
         """Prints the summary, and returns the exit status of the run."""
         print()
         for stage in self._stages:
-            print(f"{stage.seconds:6.0f} s  {stage.name:36}  {_outcome(stage)}")
+            earlier = " (earlier run)" if stage.name in self._adopted else ""
+            print(f"{stage.seconds:6.0f} s  {stage.name:36}  {_outcome(stage)}{earlier}")
         print(f"{time.monotonic() - self._start:6.0f} s  total")
         passed = sum(stage.passed for stage in self._stages)
         failed = sum(stage.failed for stage in self._stages)
-        if failed:
+        if any(stage.failed and stage.name not in self._adopted for stage in self._stages):
             print(f"Logs are in {self._directory.relative_to(ROOT)}.")
-        else:
+        elif self._directory.exists():
             self._directory.rmdir()
         for command in dict.fromkeys(self.repeat_commands):
             print(f"To repeat: {command}")

@@ -5,6 +5,10 @@ from dataclasses import dataclass
 from runner.paths import TESTS
 
 LAB_PROJECT = "Ha.Lab.Tests"
+# Selection, sharding and timing treat the tiers unit and gate together as one more area.
+GATE = "gate"
+# ./test full leaves these areas out. They run by name, or when --changed finds a change to their own code.
+ON_DEMAND = ("rivals",)
 
 
 @dataclass(frozen=True)
@@ -19,6 +23,10 @@ class Suite:
     def name(self) -> str:
         return f"{self.tier} {self.project}"
 
+    @property
+    def area(self) -> str:
+        return self.tier.removeprefix("full/") if self.tier.startswith("full/") else GATE
+
 
 def read_suites() -> list[Suite]:
     lines = (TESTS / "tiers.txt").read_text(encoding="utf8").splitlines()
@@ -32,5 +40,4 @@ def read_suites() -> list[Suite]:
 
 def areas() -> list[str]:
     """The areas of the full tier, in the order in which they run."""
-    tiers = [suite.tier for suite in read_suites() if suite.tier.startswith("full/")]
-    return [tier.removeprefix("full/") for tier in dict.fromkeys(tiers)]
+    return list(dict.fromkeys(suite.area for suite in read_suites() if suite.area != GATE))

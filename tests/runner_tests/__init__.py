@@ -1,0 +1,1 @@
+"""The tests of tests/runner. The gate runs them, and so does ./test --runner."""
