@@ -22,19 +22,9 @@ jobs:
           global-json-file: global.json
       - run: ./test unit
 
-  # Pushes and pull requests run the gate. The weekly run and a manual run add each area of the full tier.
-  tiers:
-    name: ${{ matrix.tier || 'gate' }}
+  gate:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    strategy:
-      fail-fast: false
-      matrix:
-        tier: >-
-          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]' ||
-          '["", "full sim", "full model", "full integration", "full lab", "full matrix", "full fencing",
-          "full vrrp", "full routed", "full databases", "full packages", "full manual", "full benchmarks",
-          "full drbd", "full shared-disk", "full scsi", "full pacemaker"]') }}
     # The tests install Debian 12 packages, and create namespaces and cgroups.
     container:
       image: debian:12
@@ -48,9 +38,74 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: ./test ${{ matrix.tier }}
+      - run: ./test
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs ${{ matrix.tier || 'gate' }}
+          name: logs gate
           path: artifacts/test
+
+  # The weekly run and a manual run add the areas of the full tier. All shards test this one package.
+  package:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl gcc git libc6-dev libicu72 python3
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: deploy/package quick
+      - uses: actions/upload-artifact@v4
+        with:
+          name: package
+          path: artifacts/ha_*.deb
+
+  areas:
+    name: full ${{ matrix.selection }}
+    needs: package
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without the gate, whose skipped tests would fail here: the reference data is not in the repository.
+        selection:
+          - --no-gate --shard 1/4
+          - --no-gate --shard 2/4
+          - --no-gate --shard 3/4
+          - --no-gate --shard 4/4
+          - rivals
+    container:
+      image: debian:12
+      options: --privileged --init --cgroupns=host --tmpfs /tmp:exec
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libicu72 python3
+      # The upgrade tests build the previous release from the history.
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/download-artifact@v4
+        with:
+          name: package
+          path: artifacts
+      - run: ./test full ${{ matrix.selection }} --package artifacts/ha_*.deb
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs and times ${{ strategy.job-index }}
+          path: |
+            artifacts/test
+            artifacts/test-times.json
