@@ -31,7 +31,7 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
     // Not enumerated at discovery, so that the rows run in this order and each engine needs one lab.
     [Theory]
     [MemberData(nameof(Cases), DisableDiscoveryEnumeration = true)]
-    public void A_minority_does_what_the_policy_says_without_waiting_for_anyone(
+    public void A_minority_does_what_the_policy_says_without_the_other_nodes(
         Engine engine, string policy, bool goesOn)
     {
         var lab = shared.LabOn(engine);
@@ -52,6 +52,12 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
         }
         else
         {
+            if (policy != "suicide")
+            {
+                // With power fencing, the node first waits 45 s for quorum to return.
+                lab.Holds(TimeSpan.FromSeconds(30), "it still runs", () => lab.HasServer(host));
+            }
+
             lab.Until("the stop", () => lab.HaveAddress().Length == 0 && !lab.HasServer(host));
             lab.Holds(s_while, "nothing runs", () => lab.HaveAddress().Length == 0);
         }

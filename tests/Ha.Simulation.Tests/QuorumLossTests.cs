@@ -29,8 +29,47 @@ public sealed class QuorumLossTests
         scene.Cluster.Network.Split([0, 0, 1]);
         scene.Stays(() => true, seconds: 5);
         scene.Cluster.Network.Split([0, 0, 0]);
-        scene.Until(() => scene.Where("web") == "n1");
+        scene.Until(() => scene.Where("web") == "n1" && scene.Cluster.Hosts.All(host => host.View is { IsActive: true }));
         Assert.Empty(scene.Cib.Status.Fencing);
+    }
+
+    [Theory]
+    [InlineData(3, 1, 2)]
+    [InlineData(3, 1, 10)]
+    [InlineData(3, 1, 30)]
+    [InlineData(3, 8, 10)]
+    [InlineData(3, 8, 30)]
+    [InlineData(4, 8, 30)]
+    [InlineData(5, 1, 30)]
+    public void With_power_fencing_a_pause_of_the_switch_restarts_nothing(int nodes, int lostAfter, int pause)
+    {
+        foreach (var (isEmbedded, watchdog) in ((bool, TimeSpan?)[])[(true, null), (false, null), (true, s_watchdog)])
+        {
+            using var scene = Serving(
+                new Scene(nodes, isEmbedded, watchdog, lostAfter: TimeSpan.FromSeconds(lostAfter)), Device);
+            scene.Cluster.Network.Split([.. Enumerable.Range(0, nodes)]);
+            scene.Stays(() => scene.Where("web") == "n1", pause);
+            scene.Cluster.Network.Split(new int[nodes]);
+            scene.Stays(() => scene.Where("web") == "n1", seconds: 90);
+            Assert.Empty(scene.Cib.Status.Fencing);
+        }
+    }
+
+    [Theory]
+    [InlineData(Device, true)]
+    [InlineData(Device + "cluster.properties.no-quorum-policy = fence\n", false)]
+    [InlineData(Device + "cluster.properties.fencing-enabled = false\n", false)]
+    [InlineData(Device + "resources.web.meta.requires = quorum\n", false)]
+    [InlineData(Device + "resources.ping { agent = \"ocf:lab:a\", meta.requires = nothing }\nclones.pings.of = ping\n", false)]
+    [InlineData(Device + Watchdogs, false)]
+    [InlineData("fencing.power.agent = fence_brocade\n", false)]
+    public void A_node_waits_for_quorum_only_if_a_takeover_needs_its_power_cut(string fencing, bool waits)
+    {
+        using var scene = Serving(new Scene(3, isEmbedded: true, s_watchdog), fencing);
+        scene.Cluster.Network.Split([0, 1, 2]);
+        scene.Stays(() => true, seconds: 10);
+        Assert.Equal(waits ? "n1" : "", scene.Where("web"));
+        scene.Until(() => scene.Where("web") == "", seconds: 45);
     }
 
     [Fact]
@@ -45,7 +84,7 @@ public sealed class QuorumLossTests
         scene.Stays(() => scene.Cluster["n4"].Truth.IsPowered, seconds: 4);
         scene.Cluster.Network.Split([0, 0, 0, 0]);
         scene.Cluster.StartDaemon("n3");
-        scene.Until(() => scene.Where("web") == "n1");
+        scene.Until(() => scene.Where("web") == "n1" && scene.Cluster.Hosts.All(host => host.View is { IsActive: true }));
         Assert.Empty(scene.Cib.Status.Fencing);
     }
 

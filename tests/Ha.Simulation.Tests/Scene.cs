@@ -11,9 +11,12 @@ internal sealed class Scene : IDisposable
     private int _requests;
 
     /// <summary>Boots the nodes n1, n2 and so on, and waits for their epoch.</summary>
-    public Scene(int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1)
+    public Scene(
+        int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null)
     {
-        Cluster = new SimulatedCluster(seed, Scenario.Hosts(nodes), Knobs.Default with { IsEmbedded = isEmbedded })
+        var engine = Knobs.Default.Engine with { DetectionTime = lostAfter ?? Knobs.Default.Engine.DetectionTime };
+        var knobs = new Knobs { IsEmbedded = isEmbedded, Engine = engine };
+        Cluster = new SimulatedCluster(seed, Scenario.Hosts(nodes), knobs)
         {
             WatchdogTimeout = watchdog,
         };

@@ -231,7 +231,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         var now = Now;
         var changes = TransitionMachine.Next(
             () => PlanOf(view.Cib, now), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, now,
-            ref running);
+            ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null);
         return changes.AddRange(Reassignments(view)).AddRange(
             CoordinatorRules.CompletedRequests(() => PlanOf(view.Cib, now), view.Cib, now, running));
     }
@@ -244,7 +244,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
             + (s_pausePerAction * Math.Max(0, running.Graph.Actions.Count - LargeGraph));
         _recheckAt = Earliest(running.Graph.RecheckAt, running.Graph.Actions
             .Where(action => action.Kind == ActionKind.Fence)
-            .Select(action => FencingNodes.RetryAt(view.Cib, action.Node, Now))
+            .Select(action => DiskFailureRules.SparedUntil(view, action.Node, Context.Now, Now)
+                ?? FencingNodes.RetryAt(view.Cib, action.Node, Now))
             .Concat(CoordinatorRules.MoveDeadlines(view.Cib, Now)));
         TickWhenDue();
         _awaitsResults = changes is [CibChange.RecordIntent] && !running.Graph.HasLimits;

@@ -62,6 +62,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private int _generation;
     private long _serial;
     private bool _wasActive;
+    private bool _wasUnwritable;
+    /// <summary>True if this node has been without quorum since its last epoch.</summary>
+    private bool _hasLostQuorum;
     private bool _isWatchdogExpiring;
     private bool _isTicking;
     private bool _hasPublishedStopped;
@@ -179,6 +182,10 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _view = changed.View;
         if (changed.View.Epoch is not EpochState.Active active)
         {
+            // The replica ignores or forgets that this node is empty while its disk works.
+            _reportedEmptyFor = _wasUnwritable ? _reportedEmptyFor : null;
+            _wasUnwritable = changed.View.Unwritable.Contains(_self);
+            _hasLostQuorum |= _wasActive && changed.View.Epoch is EpochState.Inactive { IsQuorate: false };
             StopLocally();
             return;
         }
@@ -191,10 +198,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _stopReason = "";
         }
 
-        if (_localCib is not null)
+        var cancelsFencing = _hasLostQuorum && _stopReason.Length == 0 && HasPendingFencing(changed.View.Cib);
+        _hasLostQuorum = false;
+        if (_localCib is not null || cancelsFencing)
         {
             // The stops that this node ran on its own are not in the log. Report a new incarnation, so that all
-            // resources are probed again.
+            // resources are probed again. That also cancels the fencing that was requested during its absence.
             _localCib = null;
             _generation++;
             _results.Clear();

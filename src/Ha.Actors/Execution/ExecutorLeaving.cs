@@ -69,14 +69,14 @@ public sealed partial class ExecutorActor
 
         if (_localCib is null)
         {
-            _log.Warning(_stopReason.Length > 0
-                ? $"Stopping this node's resources without waiting for the coordinator (DC), because {(_stopReason == LeavingReason ? "ha is stopping on this node and no coordinator is available" : _stopReason)}."
-                : "This node has no quorum. Stopping or demoting its resources as no-quorum-policy requires.");
+            _log.Warning(LocalStopWarning());
             _localCib = LocalStopRules.AloneWithoutQuorum(
                 _view.Cib, _self, _stopReason.Length > 0, _results.Values.Select(result => result.Change));
             _queued.Clear();
             _recurring.Cancel(_ => true);
         }
+
+        _localCib = MustHandOver ? LocalStopRules.WithAllStopping(_localCib) : _localCib;
 
         // Skip planning if the state and the time are unchanged: the plan would contain the same stops, which are
         // already running.
@@ -124,6 +124,20 @@ public sealed partial class ExecutorActor
         }
     }
 
+    private string LocalStopWarning()
+    {
+        if (_stopReason.Length > 0)
+        {
+            return $"Stopping this node's resources without waiting for the coordinator (DC), because {(_stopReason == LeavingReason ? "ha is stopping on this node and no coordinator is available" : _stopReason)}.";
+        }
+
+        return MustHandOver
+            ? "This node cannot write the cluster state (CIB) to disk. Stopping its resources, so that other nodes can start them without fencing it."
+            : "This node has no quorum. Stopping or demoting its resources as no-quorum-policy requires.";
+    }
+
+    private bool MustHandOver => _wasActive && _view is { } view && LocalStopRules.MustHandOver(view, Context.Now);
+
     private bool MustStopLocally(ReplicaView view)
     {
         if (_stopReason.Length > 0)
@@ -131,7 +145,7 @@ public sealed partial class ExecutorActor
             return true;
         }
 
-        if (view.IsActive || !LocalStopRules.MustStop(view.Cib))
+        if (view.IsActive || !(LocalStopRules.MustStop(view.Cib) || MustHandOver))
         {
             return false;
         }
@@ -143,7 +157,8 @@ public sealed partial class ExecutorActor
             return false;
         }
 
-        return _isWatchdogExpiring
+        // Stops that have begun are completed, because the monitors are canceled and the rest may depend on them.
+        return _isWatchdogExpiring || (_localCib is not null && view.Unwritable.Contains(_self))
             || !LocalStopRules.MayKeepRunning(view, _wasActive, _ports.InheritsResources, Context.Now);
     }
 

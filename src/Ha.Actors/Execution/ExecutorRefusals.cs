@@ -22,9 +22,10 @@ public sealed partial class ExecutorActor
 
     // The local stops of a node that is being fenced make a new incarnation, whose report would cancel the fencing.
     private bool AwaitsOwnFencing(Cib cib) => _stopReason is not ("" or LeavingReason)
-        && cib.Status.Find(_self) is { IsProcessUp: true, Join: "member" }
-        && cib.Status.Fencing.Any(
-            record => record.Target == _self && record is { State: FencingState.Pending, Action: not "on" });
+        && cib.Status.Find(_self) is { IsProcessUp: true, Join: "member" } && HasPendingFencing(cib);
+
+    private bool HasPendingFencing(Cib cib) => cib.Status.Fencing.Any(
+        record => record.Target == _self && record is { State: FencingState.Pending, Action: not "on" });
 
     // The scheduler starts nothing on a node that is not unfenced, but a plan can be older than the node's report. Such
     // an operation is dropped, and the next ReportNode change removes its pending entry.

@@ -3,6 +3,7 @@ using Ha.Actors.Replication;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Execution;
 
@@ -31,6 +32,11 @@ public static class LocalStopRules
     /// <summary>The limit that replaces <see cref="s_formationLimit"/> if fencing is disabled, because other nodes then
     /// start the resources without waiting.</summary>
     private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a node without quorum keeps its resources running if <see cref="IsProtectedByFencing"/>. It
+    /// covers a spanning tree that converges, or the reboot of a small switch. The engine's detection time is added,
+    /// because the nodes can take as long to reconnect.</summary>
+    private static readonly TimeSpan s_quorumLossLimit = TimeSpan.FromSeconds(45);
 
     /// <summary>How long a newly started daemon leaves running resources alone without quorum, because corosync may
     /// still be starting too.</summary>
@@ -70,10 +76,13 @@ public static class LocalStopRules
             alone = CibChanges.Apply(alone, new CibChange.SetMeta(clone.Id, "notify", "false", "")).Cib;
         }
 
-        return stopAll
-            ? CibChanges.Apply(alone, new CibChange.SetProperty("stop-all-resources", "true", "")).Cib
-            : alone;
+        return stopAll ? WithAllStopping(alone) : alone;
     }
+
+    /// <summary>Returns a private CIB in which every resource must stop, regardless of no-quorum-policy.</summary>
+    public static Cib WithAllStopping(Cib localCib) =>
+        BooleanText.IsTrue(localCib.Configuration.Property("stop-all-resources"))
+            ? localCib : CibChanges.Apply(localCib, new CibChange.SetProperty("stop-all-resources", "true", "")).Cib;
 
     /// <summary>Returns intents for the stop and demote operations that are ready on this node, and never for any other
     /// operation. The agents get the clone's <c>notify</c> as it is in <paramref name="configured"/>, because DRBD's
@@ -144,10 +153,121 @@ public static class LocalStopRules
     /// <param name="hasInherited">True if an earlier daemon may have left resources running.</param>
     /// <param name="now">The time since the daemon started.</param>
     public static bool MayKeepRunning(ReplicaView view, bool wasActive, bool hasInherited, TimeSpan now) =>
-        wasActive ? MayWaitForEpoch(view, now)
+        wasActive ? MayWaitAfterEpoch(view, now)
         : view.Epoch is EpochState.Inactive inactive
             && (inactive.IsQuorate || now <= EngineTiming.Scale(s_startGrace, view.DetectionTime)
                 || (hasInherited && PromiseOf(view) is null && (MayWaitAfterRestart(view) || IsConnecting(view, now))));
+
+    private static bool MayWaitAfterEpoch(ReplicaView view, TimeSpan now)
+    {
+        if (view.Epoch is not EpochState.Inactive inactive)
+        {
+            return false;
+        }
+
+        if (IsQuorateWithoutDisk(view))
+        {
+            return !MustHandOver(view, now);
+        }
+
+        return MayWaitForEpoch(view, now) || MayWaitForQuorum(view, now - inactive.Since);
+    }
+
+    /// <summary>Returns true if this node cannot write its log and must stop all resources, regardless of
+    /// no-quorum-policy. The other nodes would otherwise fence it; see <see cref="DiskFailureRules"/>.</summary>
+    public static bool MustHandOver(ReplicaView view, TimeSpan now)
+    {
+        if (!IsQuorateWithoutDisk(view) || view.Epoch is not EpochState.Inactive inactive)
+        {
+            return false;
+        }
+
+        if (DiskFailureRules.WaitedForHandover(inactive.Since, view.WritableSince, now)
+            > DiskFailureRules.HandoverDelay)
+        {
+            return true;
+        }
+
+        // This node may be wrong about the other nodes' disks, so it may wait longer only where that is safe.
+        var mayWait = MayWaitForEpoch(view, now) && now - inactive.Since <= DiskFailureRules.HandoverDelay;
+        return !mayWait && MustStop(view.Cib) && !IsProtectedByFencing(view);
+    }
+
+    private static bool IsQuorateWithoutDisk(ReplicaView view) =>
+        view.Epoch is EpochState.Inactive { IsQuorate: true } && view.Unwritable.Contains(view.Self);
+
+    // With no-quorum-policy = fence, the administrator has asked for the fastest reaction.
+    private static bool MayWaitForQuorum(ReplicaView view, TimeSpan waited) =>
+        waited <= s_quorumLossLimit + view.DetectionTime
+        && view.Cib.Configuration.Property("no-quorum-policy") is not ("fence" or "suicide")
+        && IsProtectedByFencing(view);
+
+    /// <summary>Returns true if no other node can start this node's resources before this host has been powered off or
+    /// reset. Stopping them then adds no safety, and the node may wait for its quorum to return.</summary>
+    /// <remarks>
+    /// <para>Power fencing: a majority starts a resource of a lost node only after a device has reported success. The
+    /// resource has then ended with its host, whether or not this node had begun to stop it. A hung node stops nothing
+    /// either, so safety never depended on these stops. Without a majority anywhere, nothing starts at all.</para>
+    /// <para>SBD: the same holds. The sbd daemon or its watchdog resets the host before the agent reports success, and
+    /// neither depends on quorum.</para>
+    /// <para><c>ha node confirm-off</c>: the administrator states that the host is off, which is trusted like a device.
+    /// The wait for quorum is limited all the same, so that a node that is merely cut off has usually stopped by the
+    /// time a person confirms it wrongly. The limit also covers a majority that disables fencing or changes
+    /// <c>requires</c> meanwhile. A node that no device covers can only be confirmed, so it does not wait.</para>
+    /// <para>The argument does not hold in the following cases, and the node does not wait.</para>
+    /// <para>Watchdog fencing, also as a fallback: the others rely on the passing of time, and the node needs that time
+    /// to stop its resources before it is reset. The configuration counts as well as the promise, because a promise can
+    /// be committed without this node learning of it.</para>
+    /// <para>Storage and fabric fencing: the host keeps running, with its addresses and processes.</para>
+    /// <para>Fencing is disabled, or a resource has <c>requires = quorum</c> or <c>nothing</c>: the others start it
+    /// without fencing. No resource of this node waits then, because it may depend on that one.</para>
+    /// <para>A virtual router of class <c>bound</c> or <c>fenced</c>: it releases its addresses as soon as quorum is
+    /// lost, and VRRP may move a bound one without fencing. A router of class <c>free</c> is safe to run twice.</para>
+    /// </remarks>
+    public static bool IsProtectedByFencing(ReplicaView view)
+    {
+        var configuration = view.Cib.Configuration;
+        if (!configuration.IsFencingEnabled || PromiseOf(view) is not null)
+        {
+            return false;
+        }
+
+        var levels = FencingDevices.Attempts(configuration, view.Self);
+        if (levels.IsEmpty || !levels.All(level => level.Any(StopsHost)))
+        {
+            return false;
+        }
+
+        return !WaivesFencing(configuration.ResourceDefaults) && !configuration.Resources.Any(
+            resource => MovesWithoutFencing(resource) && !IsKnownStopped(view.Cib.Status.Find(view.Self), resource));
+    }
+
+    private static bool StopsHost(Primitive device) =>
+        !FencingDevices.IsWatchdog(device) && !StorageFencing.IsDevice(device)
+        && !StorageFencing.FabricAgents.Contains(device.Agent!.Type)
+        && !StorageFencing.NoOpAgents.Contains(device.Agent.Type);
+
+    // A fence device needs only quorum by default, but monitoring it from two nodes does no harm.
+    private static bool MovesWithoutFencing(Resource resource) => resource is not Primitive { IsFencingDevice: true }
+        && ResourceTree.Of(resource).Any(part => WaivesFencing(part.Meta) || NeedsQuorumToRoute(part));
+
+    // Every value counts, whatever its rule and its precedence.
+    private static bool WaivesFencing(ValueList<AttributeSet> meta) => meta.SelectMany(set => set.Values)
+        .Any(pair => pair.Name == "requires" && pair.Value?.ToLowerInvariant() is not ("fencing" or "unfencing"));
+
+    private static bool NeedsQuorumToRoute(Resource resource) =>
+        resource is Primitive { Agent: { Class: "ha", Type: "virtual-router" } }
+        && resource.Parameters.SelectMany(set => set.Values)
+            .Any(pair => pair is { Name: "class", Value: not ("free" or "") });
+
+    // A template has no history of its own, so it is never known to be stopped.
+    private static bool IsKnownStopped(NodeState? state, Resource resource)
+    {
+        var histories = (state?.History ?? []).ToLookup(history => InstanceId.ResourceOf(history.ResourceId));
+        return resource is not Template && ResourceTree.Of(resource).OfType<Primitive>().All(primitive =>
+            histories.Contains(primitive.Id)
+            && histories[primitive.Id].All(history => ActivityChecks.Of(history) == Activity.Stopped));
+    }
 
     // On a busy host, the engine can take most of the start grace to reach the other hosts. Waiting is safe, because
     // other nodes fence this one before they start its resources.

@@ -442,6 +442,7 @@ internal static class FormationMachine
         gathering = (ReplicaPhase.Gathering)state.Phase;
         var missing = VoteChecks.Missing(state, answered, basis)
             .Where(name => name != step.Config.Self && !MayBeRestarting(name))
+            .Where(name => !DiskFailureRules.MayBeStopping(step, state, name))
             .Where(
                 name => FormationChecks.WhyNotFenced(state, CommitMachine.CibWithUncommitted(state), name).Length == 0)
             .ToValueList();

@@ -116,4 +116,8 @@ public interface ILogStore
 
     /// <summary>Replaces all entries up to the snapshot's index with the snapshot.</summary>
     Task Compact(LogSnapshot snapshot, CancellationToken cancel);
+
+    /// <summary>Makes a durable write that changes neither the entries nor the metadata. It fails or hangs if a real
+    /// write would.</summary>
+    Task TestWrite(CancellationToken cancel);
 }

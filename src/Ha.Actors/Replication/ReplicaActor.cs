@@ -11,8 +11,8 @@ namespace Ha.Actors.Replication;
 /// <remarks>
 /// <para>Disk writes run one at a time, in the order in which the state machine issued them. A promise or
 /// acknowledgment relies on all earlier writes being durable.</para>
-/// <para>After a failed write, all queued writes are dropped and nothing is written until the log has been reopened and
-/// verified. The contents of a file are unknown after a failed fsync.</para>
+/// <para>After a failed or overdue write, all queued writes are dropped and nothing is written until the log has been
+/// reopened and verified. The contents of a file are unknown after a failed fsync.</para>
 /// <para>Only one reopen runs at a time. A second one could return older disk contents and undo a promise made after
 /// the first.</para>
 /// <para>The connection to the engine is opened only after the first attempt to read the log, so the node never votes
@@ -49,8 +49,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     private ReplicaState? _state;
     private ReplicaConfig _config = ports.Config;
     private TimeSpan _tickAt;
-    /// <summary>True while a disk write is in progress. Invariant: at most one write runs at a time.</summary>
-    private bool _isWriting;
     /// <summary>True from a storage failure until the log has been reopened. Invariant: no write starts while this is
     /// true.</summary>
     private bool _isReopening;
@@ -120,17 +118,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 OnEngine(happened);
                 break;
             case Internal.Written written:
-                Must.Hold(_isWriting);
-                _isWriting = false;
-                Step(new ReplicaInput.Stored(written.Write));
-                WriteNext();
+                OnWriteEnded(new ReplicaInput.Stored(written.Write));
                 break;
             case Internal.WriteFailed failed:
-                Must.Hold(_isWriting);
-                _isWriting = false;
-                _writes.Clear();
-                Step(new ReplicaInput.StoreFailed(failed.Reason));
-                ReopenSoon();
+                OnWriteEnded(new ReplicaInput.StoreFailed(failed.Reason));
                 break;
             case Internal.WriteDue:
                 WriteNext();
@@ -151,6 +142,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     private void OnTick()
     {
         SendEchoAndCheck();
+        CheckDisk();
         if (_state is { } state
             && (ReplicaMachine.HasPendingWork(state) || state.Log.IssuedIndex < state.Log.LastIndex))
         {
@@ -251,7 +243,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
 
     private void OnReopened(LogOpening opening)
     {
-        Must.Hold(_isReopening && !_isWriting);
+        Must.Hold(_isReopening && _writing is null);
         if (opening is LogOpening.Unusable)
         {
             _writes.Clear();
@@ -270,7 +262,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (linkEvent is LinkEvent.MembersChanged changed)
         {
             _parts.RetainSenders(changed.Members);
-            SetUnwritable(_unwritable.Where(node => changed.Members.Any(member => member.NodeId == node)));
         }
 
         _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0);
@@ -354,10 +345,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             case ClusterMessage.HeartbeatAck ack:
                 _heartbeats.OnAck(_state, sender.NodeId, ack);
                 break;
-            case ClusterMessage.Status status:
-                OnPeerDisk(sender.NodeId, status.Disk);
-                Step(new ReplicaInput.Received(sender, message, isFollowed));
-                break;
             default:
                 Step(new ReplicaInput.Received(sender, message, isFollowed));
                 break;
@@ -379,12 +366,15 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             return;
         }
 
+        var before = _state;
         (_state, var effects) = ReplicaMachine.Step(_config, _state, input, Context.Now);
         TickSoon();
         foreach (var effect in effects)
         {
             ApplyEffect(effect);
         }
+
+        ReportDisks(before, _state);
     }
 
     private void ApplyEffect(ReplicaEffect effect)
@@ -443,6 +433,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         DetectionTime = ports.Link.DetectionTime,
         LogEpoch = state.Log.Meta.LogEpoch,
         PeerProblems = _peerProblems,
+        Unwritable = UnwritableOf(state),
+        WritableSince = state.WritableSince,
         UnloggedFencing = _unloggedFencing,
         HostAppearedAt = state.HostAppearedAt,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
@@ -459,6 +451,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             StoreWrite.AdoptBase adopt =>
                 store.Adopt(adopt.KeepThrough, adopt.Snapshot, adopt.Entries, adopt.Meta, cancel),
             StoreWrite.CompactTo compact => store.Compact(compact.Snapshot, cancel),
+            StoreWrite.Test => store.TestWrite(cancel),
             _ => throw new InvalidOperationException($"Unknown log write {write.GetType().Name}."),
         });
         return write;

@@ -74,6 +74,12 @@ public sealed record ReplicaView(
     /// <summary>The current problems between this node and its peers, sorted by node.</summary>
     public ValueList<PeerProblem> PeerProblems { get; init; } = [];
 
+    /// <summary>The connected nodes that cannot write their log, which may include this one.</summary>
+    public ValueList<string> Unwritable { get; init; } = [];
+
+    /// <summary>See <see cref="ReplicaState.WritableSince"/>.</summary>
+    public TimeSpan? WritableSince { get; init; } = TimeSpan.Zero;
+
     /// <summary>This daemon's recent fencing attempts that are not in <see cref="Cib"/>, oldest first. They ran while
     /// no epoch was active. A record with the ID of a request in the CIB supersedes that request.</summary>
     public ValueList<FencingRecord> UnloggedFencing { get; init; } = [];

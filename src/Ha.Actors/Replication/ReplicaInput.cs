@@ -77,6 +77,9 @@ public abstract record StoreWrite
 
     /// <summary>Replaces the entries up to the snapshot's index with the snapshot.</summary>
     public sealed record CompactTo(LogSnapshot Snapshot) : StoreWrite;
+
+    /// <summary>Tests the disk, and changes nothing in the log.</summary>
+    public sealed record Test : StoreWrite;
 }
 
 /// <summary>A side effect that <see cref="ReplicaMachine"/> asks its actor to perform.</summary>

@@ -63,6 +63,7 @@ public static class ReplicaMachine
                 step, FormationMachine.OnFenceBasis(step, state, confirmed.Node)),
             _ => OnTime(step, state),
         };
+        next = DiskFailureRules.Recount(next, now);
         AssertInvariants(next);
         if (HasSameEpoch(state, next))
         {
@@ -228,6 +229,11 @@ public static class ReplicaMachine
         if (!state.HasNode(sender))
         {
             return state;
+        }
+
+        if (received.Message is ClusterMessage.Status status)
+        {
+            state = DiskFailureRules.AfterStatus(state, sender, status.Disk, step.Now);
         }
 
         return received.Message switch

@@ -13,9 +13,6 @@ public sealed partial class ReplicaActor
     private ValueList<PeerProblem> _peerProblems = [];
     private PeerProblemReports _reported = new([]);
 
-    /// <summary>The IDs of the reachable peers whose last status said that they cannot write their log.</summary>
-    private ValueList<uint> _unwritable = [];
-
     private void Observe(object message)
     {
         if (message is LinkEvent.ProblemsChanged changed)
@@ -30,19 +27,22 @@ public sealed partial class ReplicaActor
         }
     }
 
-    private void OnPeerDisk(uint node, DiskState disk)
+    private void ReportDisks(ReplicaState before, ReplicaState after)
     {
-        var isUnwritable = disk == DiskState.Failed && node != _state?.Local?.NodeId;
-        if (isUnwritable != _unwritable.Contains(node))
+        if (before.UnwritablePeers != after.UnwritablePeers)
         {
-            SetUnwritable(isUnwritable ? _unwritable.Add(node) : _unwritable.Where(other => other != node));
+            UpdatePeerProblems();
+        }
+        else if (before.WritableSince != after.WritableSince)
+        {
+            Publish([]);
         }
     }
 
-    private void SetUnwritable(IEnumerable<uint> nodes)
+    private ValueList<string> UnwritableOf(ReplicaState state)
     {
-        _unwritable = nodes.ToValueList();
-        UpdatePeerProblems();
+        var peers = state.UnwritablePeers.IsEmpty ? [] : state.UnwritablePeers.Select(state.NameOf).ToValueList();
+        return state.Disk == DiskState.Failed ? peers.Add(_config.Self) : peers;
     }
 
     private void UpdatePeerProblems()
@@ -53,10 +53,10 @@ public sealed partial class ReplicaActor
         }
 
         var before = _peerProblems;
-        _peerProblems = _unwritable.Select(state.NameOf)
+        _peerProblems = state.UnwritablePeers.Select(state.NameOf)
             .Select(name => new PeerProblem(
                 name, PeerProblemKind.LogUnwritable,
-                $"{name} cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha on {name}; it may be full."))
+                $"{name} cannot write the cluster state (CIB) to disk, so it does not count toward quorum. Check the file system that holds /var/lib/ha on {name}; it may be full or hung."))
             .Concat(_linkProblems)
             .OrderBy(problem => problem.Node, StringComparer.Ordinal)
             .ToValueList();

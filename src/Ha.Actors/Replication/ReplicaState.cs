@@ -269,6 +269,13 @@ public sealed record ReplicaState
     /// <see cref="DiskState.Failed"/>.</summary>
     public DiskState Disk { get; init; }
 
+    /// <summary>The IDs of the connected peers whose last status said that they cannot write their log.</summary>
+    public ValueList<uint> UnwritablePeers { get; init; }
+
+    /// <summary>Null while a node cannot write its log, and the connected nodes that can have less than half of the
+    /// votes. Otherwise the time at which that last ended.</summary>
+    public TimeSpan? WritableSince { get; init; } = TimeSpan.Zero;
+
     /// <summary>True if the engine has stopped delivering this node's own messages back to it. Invariant: the node has
     /// no view while this is true.</summary>
     public bool IsSilent { get; init; }
@@ -311,7 +318,7 @@ public sealed record ReplicaState
     {
         (not ReplicaPhase.Working, DiskState.Failed) => new EpochState.Inactive(
             "This node cannot write the cluster state (CIB) to disk or cannot decode a CIB update, so it does not count toward quorum. "
-                + "Run 'journalctl -u ha' to see which. After a write error, check the file system that holds /var/lib/ha.", IsQuorateNow, InactiveSince),
+                + "Run 'journalctl -u ha' to see which. After a write error, check whether the file system that holds /var/lib/ha is full, read-only or hung.", IsQuorateNow, InactiveSince),
         (not ReplicaPhase.Working, DiskState.Lost) => new EpochState.Inactive(
             "The cluster state (CIB) on this node's disk was damaged or lost. The node does not count toward quorum until it has received an intact CIB from another node, which happens automatically.", IsQuorateNow,
             InactiveSince),

@@ -201,6 +201,18 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         return Task.CompletedTask;
     }
 
+    /// <inheritdoc/>
+    public Task TestWrite(CancellationToken cancel)
+    {
+        // The value must change, or SQLite writes nothing. Every release ignores unknown names in this table.
+        using var transaction = Connection.BeginTransaction();
+        Run(
+            transaction,
+            "INSERT INTO meta(name, value) VALUES ('test_writes', 1) ON CONFLICT(name) DO UPDATE SET value = value + 1");
+        transaction.Commit();
+        return Task.CompletedTask;
+    }
+
     /// <summary>Closes the database.</summary>
     public void Dispose() => Close();
 

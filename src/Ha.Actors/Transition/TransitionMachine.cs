@@ -36,8 +36,10 @@ public static class TransitionMachine
     /// <param name="self">The name of the coordinator.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
     /// <param name="running">The transition in progress, which this method updates or replaces.</param>
+    /// <param name="isSpared">Returns true for a node whose fencing must not be requested yet.</param>
     public static ValueList<CibChange> Next(
-        Func<Plan> plan, Cib cib, string transition, long index, string self, long now, ref RunningTransition running)
+        Func<Plan> plan, Cib cib, string transition, long index, string self, long now, ref RunningTransition running,
+        Func<string, bool>? isSpared = null)
     {
         var pending = new PendingWork(cib);
         var isNew = !running.CanContinue(cib, now);
@@ -63,7 +65,7 @@ public static class TransitionMachine
 
         foreach (var action in ready.Where(action => action.Kind == ActionKind.Fence))
         {
-            if (Fence(action, cib, transition, self, now) is { } request)
+            if (isSpared?.Invoke(action.Node) is not true && Fence(action, cib, transition, self, now) is { } request)
             {
                 changes.Add(request);
                 running = running.Begin(action, request.Record.Id);

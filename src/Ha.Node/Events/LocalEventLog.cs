@@ -286,7 +286,10 @@ internal sealed class LocalEventLog : IDisposable
         if (!_isSaveDue)
         {
             _isSaveDue = true;
-            _ = Task.Run(() => _file.Save(Snapshot), _end.Token);
+
+            // Not on the thread pool, because the events that matter most occur while the disk hangs.
+            _ = Task.Factory.StartNew(
+                () => _file.Save(Snapshot), _end.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
     }
 

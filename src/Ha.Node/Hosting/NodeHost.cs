@@ -100,7 +100,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _settings = settings;
         _system = ActorSettings.Start(settings);
         _log = Logging.GetLogger(_system.EventStream, settings.Name);
-        var started = StartRecordFile.Open(settings.StateDirectory, _system.Scheduler.Now);
+        var started = StartRecordFile.Open(
+            Path.GetDirectoryName(settings.Socket) ?? "/run/ha", settings.StateDirectory, _system.Scheduler.Now);
         PacemakerCheck.Run(settings.IsEmbedded, started.MayRunAny, Warn);
         _definitions = new StartedDefinitionFiles(settings.DefinitionDirectory, started, Warn);
 
@@ -274,7 +275,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         ReplicaConfig config, IResourceAgents agents, FenceAgents fenceAgents, StartRecord started)
     {
         var sbd = new SbdGuard(agents, new HostReader(), () => View.Cib.Configuration);
-        return new NodePorts(config, _link, _store, sbd, fenceAgents)
+        return new NodePorts(config, _link, new OwnThreadLogStore(_store), sbd, fenceAgents)
         {
             Watcher = new CallbackRef(_system, OnReplica),
             Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),

@@ -3,8 +3,9 @@ using Ha.Resources.Linux;
 
 namespace Ha.Resources.Agents;
 
-/// <summary>A <see cref="StartRecord"/> stored in a file next to the replicated log, so that it survives a daemon
-/// restart. It is valid for one boot of the host.</summary>
+/// <summary>A <see cref="StartRecord"/> stored in a file, so that it survives a daemon restart. It is valid for one
+/// boot of the host.</summary>
+/// <remarks>The file is in /run, because an agent's result waits for the write, and the state disk may hang.</remarks>
 public sealed class StartRecordFile : StartRecord
 {
     private const string FileName = "started";
@@ -34,15 +35,30 @@ public sealed class StartRecordFile : StartRecord
     /// <remarks>If there is no record for this boot, nothing counts as started. The exception is a replicated log that
     /// was written during this boot: a daemon then ran without keeping a record, so any resource may be
     /// running.</remarks>
-    /// <param name="directory">The directory of the replicated log.</param>
+    /// <param name="runDirectory">The directory of the record.</param>
+    /// <param name="stateDirectory">The directory of the replicated log, where older releases keep the record.</param>
     /// <param name="now">The current wall-clock time.</param>
-    public static StartRecordFile Open(string directory, DateTimeOffset now)
+    public static StartRecordFile Open(string runDirectory, string stateDirectory, DateTimeOffset now)
     {
         var boot = HostBoot.Read(now);
-        var path = Path.Combine(directory, FileName);
-        return Read(path) is [var of, AllButKeyword or OnlyKeyword, ..] lines && of == boot.Name && boot.Name.Length > 0
-            ? new StartRecordFile(path, boot.Name, lines[1] == AllButKeyword, lines[2..].Select(Uri.UnescapeDataString))
-            : new StartRecordFile(path, boot.Name, boot.Name.Length == 0 || IsWrittenSince(directory, boot.At), []);
+        var (path, formerPath) = (Path.Combine(runDirectory, FileName), Path.Combine(stateDirectory, FileName));
+
+        // After a downgrade and an upgrade, both files exist. A resource may be running if either says so.
+        var saved = ((string[])[path, formerPath]).Select(one => Parse(Read(one), boot.Name)).OfType<Saved>().ToList();
+        var mayRunByDefault = saved.Count > 0
+            ? saved.Exists(one => one.MayRunByDefault)
+            : boot.Name.Length == 0 || IsWrittenSince(stateDirectory, boot.At);
+        var exceptions = saved.SelectMany(one => one.Exceptions)
+            .Where(resource => saved.Exists(one => one.MayRun(resource)) != mayRunByDefault);
+        var record = new StartRecordFile(path, boot.Name, mayRunByDefault, exceptions);
+
+        // After a downgrade, the older release would trust its outdated file.
+        if (formerPath != path && File.Exists(formerPath))
+        {
+            Remove(formerPath);
+        }
+
+        return record;
     }
 
     /// <inheritdoc/>
@@ -51,8 +67,7 @@ public sealed class StartRecordFile : StartRecord
         var text = string.Join(
             '\n', [_boot, MayRunByDefault ? AllButKeyword : OnlyKeyword, .. Exceptions.Select(Uri.EscapeDataString)]);
 
-        // Overwrite in place if possible. Every start and stop waits for this write, and ext4 flushes a file to disk
-        // when it is renamed over another.
+        // Overwrite in place if possible. Every start and stop waits for this write, and it needs no free space.
         _length = Math.Max(_length, text.Length);
         if (_length <= PageBytes && KernelFile.TryWrite(_path, text.PadRight(_length, '\n')))
         {
@@ -86,10 +101,13 @@ public sealed class StartRecordFile : StartRecord
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // If the disk is not writable at all, the node cannot write the replicated log either, so it has no vote
-            // and starts nothing.
+            // The file system is read-only, so nothing else can be done.
         }
     }
+
+    private static Saved? Parse(string[] lines, string boot) =>
+        lines is [var of, AllButKeyword or OnlyKeyword, ..] && of == boot && boot.Length > 0
+            ? new Saved(lines[1] == AllButKeyword, [.. lines[2..].Select(Uri.UnescapeDataString)]) : null;
 
     private static string[] Read(string path)
     {
@@ -105,4 +123,9 @@ public sealed class StartRecordFile : StartRecord
 
     private static bool IsWrittenSince(string directory, DateTimeOffset boot) => Directory.Exists(directory)
         && Directory.EnumerateFiles(directory, "log.db*").Any(file => File.GetLastWriteTimeUtc(file) >= boot.UtcDateTime);
+
+    private sealed record Saved(bool MayRunByDefault, HashSet<string> Exceptions)
+    {
+        public bool MayRun(string resource) => Exceptions.Contains(resource) != MayRunByDefault;
+    }
 }

@@ -14,6 +14,9 @@ public sealed record AgentFaults
     /// <summary>The percentage of stops that fail and leave the resource running.</summary>
     public int StopFailPercent { get; init; }
 
+    /// <summary>The time that every stop takes in addition.</summary>
+    public TimeSpan StopDelay { get; init; }
+
     /// <summary>The percentage of calls that time out. Half of the starts and promotes that time out take effect
     /// anyway.</summary>
     public int HangPercent { get; init; }

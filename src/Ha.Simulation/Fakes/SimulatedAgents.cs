@@ -21,7 +21,8 @@ internal sealed class SimulatedAgents(
         var boot = host.Boots;
         var longest = request.Interval > TimeSpan.Zero && now.MaxMonitorDuration > now.MaxDuration
             ? now.MaxMonitorDuration : now.MaxDuration;
-        var took = TimeSpan.FromMilliseconds(1) + (longest * random.NextDouble());
+        var took = TimeSpan.FromMilliseconds(1) + (longest * random.NextDouble())
+            + (request.Action == OperationName.Stop ? now.StopDelay : TimeSpan.Zero);
         witness.AgentBegins(host.Name, request);
         if (request.Agent.IsFencing)
         {

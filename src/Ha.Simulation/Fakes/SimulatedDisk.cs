@@ -4,7 +4,7 @@ using Ha.Actors.Replication;
 namespace Ha.Simulation.Fakes;
 
 /// <summary>A host's simulated log store. Synced writes survive a crash; a write in flight may or may not. The disk can
-/// be slow, full, failing or corrupted.</summary>
+/// be slow, hung, full, failing or corrupted.</summary>
 public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, string host) : ILogStore
 {
     private LogSnapshot? _snapshot;
@@ -14,6 +14,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     private LogMeta? _ofEarlierBoot;
     private int _boot;
     private bool _isOpen;
+    private TaskCompletionSource? _hang;
 
     /// <summary>The name of the host that owns the disk.</summary>
     public string Host => host;
@@ -68,6 +69,19 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         _mirrored = null;
         _isOpen = false;
         _boot++;
+    }
+
+    /// <summary>Makes every write wait until <see cref="EndHang"/>, as on a frozen file system.</summary>
+    public void Hang() => _hang ??= new TaskCompletionSource();
+
+    /// <summary>Lets the waiting write continue.</summary>
+    public void EndHang()
+    {
+        if (_hang is { } ended)
+        {
+            _hang = null;
+            scheduler.After(TimeSpan.Zero, ended.SetResult);
+        }
     }
 
     /// <summary>Like the production store, ignores a fence basis that was written before this boot.</summary>
@@ -164,6 +178,10 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         null,
         store => store.Compact(snapshot, cancel));
 
+    /// <inheritdoc/>
+    public Task TestWrite(CancellationToken cancel) => Failure.Length > 0
+        ? Task.FromException(new IOException(Failure)) : _hang?.Task ?? Task.CompletedTask;
+
     private async Task Sync(Action write, LogMeta? meta, Func<ILogStore, Task> mirrored)
     {
         var boot = _boot;
@@ -184,6 +202,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         };
         _mirrored = mirrored;
         await scheduler.Delay(LongestSync * random.NextDouble());
+        await (_hang?.Task ?? Task.CompletedTask);
         if (boot == _boot)
         {
             _pendingWrite?.Invoke();

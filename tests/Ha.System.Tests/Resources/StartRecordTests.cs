@@ -120,7 +120,28 @@ public sealed class StartRecordTests : IDisposable
         Assert.Equal(names[..1], names.Append("").Where(Record().MayRun));
     }
 
-    private StartRecordFile Record() => StartRecordFile.Open(_folder.Path, s_now);
+    [Fact]
+    public void Operations_write_nothing_to_the_state_directory()
+    {
+        _ = Record().BeforeOperation(Request("start"));
+        Assert.Empty(Directory.GetFiles(_folder.Path));
+        Assert.True(Record().MayRun("a"));
+    }
+
+    [Theory]
+    [InlineData("only\nb", "a b")]
+    [InlineData("all-but\na\nb", "a c")]
+    public void The_record_of_an_older_release_is_taken_over_and_removed(string former, string mayRun)
+    {
+        var record = Record();
+        _ = record.BeforeOperation(Request("start"));
+        var path = _folder.Write("started", $"{record.Boot}\n{former}");
+        Assert.Equal(mayRun.Split(' '), ((string[])["a", "b", "c"]).Where(Record().MayRun));
+        Assert.False(File.Exists(path));
+        Assert.Equal(mayRun.Split(' '), ((string[])["a", "b", "c"]).Where(Record().MayRun));
+    }
+
+    private StartRecordFile Record() => StartRecordFile.Open(_folder.File("run"), _folder.Path, s_now);
 
     private void Break(string how)
     {

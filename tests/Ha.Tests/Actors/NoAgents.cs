@@ -44,4 +44,6 @@ internal sealed class EmptyStore(string trouble = "") : ILogStore
         CancellationToken cancel) => Task.CompletedTask;
 
     public Task Compact(LogSnapshot snapshot, CancellationToken cancel) => Task.CompletedTask;
+
+    public Task TestWrite(CancellationToken cancel) => Task.CompletedTask;
 }

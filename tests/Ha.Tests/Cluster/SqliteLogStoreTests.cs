@@ -22,6 +22,26 @@ public sealed class SqliteLogStoreTests : IDisposable
         Assert.Equal(Chain(5).Select(entry => entry.Hash), opened.Entries.Select(entry => entry.Hash));
     }
 
+    [Fact]
+    public async Task Every_test_write_reaches_the_file_and_leaves_the_log_unchanged()
+    {
+        var meta = new LogMeta("cluster", 4, 3, 0, ["beta"]);
+        await Fill(5, meta);
+        using (var store = new SqliteLogStore(Path))
+        {
+            await store.Open(default);
+            for (var count = 0; count < 3; count++)
+            {
+                var before = new FileInfo($"{Path}-wal").Length;
+                await store.TestWrite(default);
+                Assert.True(new FileInfo($"{Path}-wal").Length > before);
+            }
+        }
+
+        var opened = Assert.IsType<LogOpening.Opened>(await Reopen());
+        Assert.Equal((meta, 5), (opened.Meta, opened.Entries.Count));
+    }
+
     [Theory]
     [InlineData("first", 1)]
     [InlineData("second", 0)]
