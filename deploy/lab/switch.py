@@ -65,13 +65,14 @@ class Request(socketserver.StreamRequestHandler):
 
 
 class Switch:
-    """The switch of the hosts of one name. fenced has the host of each off and reboot request; on_fence is called with it."""
+    """The switch of the hosts of one name. fenced has the host of each off and reboot request; on_fence is called with it.
+    requests has the action and the host of each on, off and reboot request."""
 
     def __init__(self, name: str, address: str, port: int, tool: str = "debian",
                  on_fence: Callable[[str], None] = lambda host: None) -> None:
         self.debian = [os.path.join(os.path.dirname(os.path.abspath(__file__)), tool), "--name", name]
         self.agent, self.fenced, self.on_fence = AGENT % (address, port), [], on_fence
-        self.outlets = defaultdict(threading.Lock)
+        self.outlets, self.requests = defaultdict(threading.Lock), []
         listener = listening_socket(f"{name}-debian", address, port)
         self.server = socketserver.ThreadingTCPServer((address, port), Request, bind_and_activate=False)
         self.server.socket.close()
@@ -88,9 +89,11 @@ class Switch:
             answer(self.status(host))
         elif action == "on":
             with self.outlets[host]:
+                self.requests.append((action, host))
                 answer("ok" if self.power_on(host) else f"error {host} does not start")
         else:
             with self.outlets[host]:
+                self.requests.append((action, host))
                 self.fenced.append(host)
                 self.on_fence(host)
                 is_off = subprocess.run([*self.debian, "cut", host[1:]], check=False).returncode == 0

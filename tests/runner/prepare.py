@@ -19,7 +19,7 @@ DEBIAN_PACKAGES = {
     "full/lab": LAB,
     "full/matrix": LAB,
     "full/pacemaker": f"{LAB} {PACEMAKER}",
-    "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd",
+    "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
     "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest",
@@ -29,7 +29,11 @@ DEBIAN_PACKAGES = {
     "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
     "full/rivals": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI}",
 }
-DEBIAN_RELEASES = {"full/packages": ("bookworm", "trixie"), "full/benchmarks": ("bookworm",)}
+DEBIAN_RELEASES = {
+    "full/fencing": ("bookworm",),
+    "full/packages": ("bookworm", "trixie"),
+    "full/benchmarks": ("bookworm",),
+}
 
 
 def install(stage: Stage, tier: str) -> None:
