@@ -146,6 +146,13 @@ internal sealed class KeepalivedFile(
         {
             Lose(statement, "was skipped, so IPVS connections are no longer synchronized between hosts, and NAT connections end at a failover; ha has no equivalent, so remove this setting if that is acceptable");
         }
+        else if (statement.Name is "vrrp_higher_prio_send_advert" or "higher_prio_send_advert")
+        {
+            if (BooleanText.IsFalse(statement.Value))
+            {
+                Note(statement, "was skipped; an outranked router always sends a last advertisement, so that the winner corrects the clients' ARP caches");
+            }
+        }
         else if (KeepalivedImport.IsMinor(statement.Name))
         {
             Note(statement, "was skipped; it does not affect which host holds a virtual IP");

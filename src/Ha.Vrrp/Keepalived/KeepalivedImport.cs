@@ -37,7 +37,7 @@ public static class KeepalivedImport
         "vrrp_cpu_", "vrrp_rlimit", "process_monitor_", "process_name", "vrrp_process_name", "kernel_rx_buf_size",
         "min_auto_priority", "smtp_helo_name", "no_email_faults", "vrrp_iptables", "vrrp_ipsets", "nftables", "linkbeat_",
         "promote_secondaries", "umask", "tmp_config_directory", "log_unknown_vrids", "vrrp_lower_prio_no_advert",
-        "lower_prio_no_advert", "vrrp_higher_prio_send_advert", "higher_prio_send_advert", "vrrp_check_unicast_src",
+        "lower_prio_no_advert", "vrrp_check_unicast_src",
         "check_unicast_src", "vrrp_min_garp", "use_pid_dir",
     ];
 

@@ -108,8 +108,7 @@ internal static class VirtualRouterActions
     internal static VirtualRouterState AnnounceAgain(
         VirtualRouterSettings settings, in VirtualRouterState state, long nowNs, ref EffectBuffer effects)
     {
-        if (state.Role != VirtualRouterRole.Active || state.IsHandingOver
-            || nowNs - state.AnnouncedFrom < AnnounceAgainNs)
+        if (state.Role != VirtualRouterRole.Active || state.IsHandingOver || HasJustAnnounced(state, nowNs))
         {
             return state;
         }
@@ -122,6 +121,10 @@ internal static class VirtualRouterActions
             AnnounceAt = VirtualRouterTimes.NextAnnouncementAt(settings, 1, nowNs, nowNs),
         };
     }
+
+    /// <summary>True if the gratuitous ARP sequence started less than a second ago.</summary>
+    internal static bool HasJustAnnounced(in VirtualRouterState state, long nowNs) =>
+        nowNs - state.AnnouncedFrom < AnnounceAgainNs;
 
     /// <summary>Sets the role, and emits a role change effect if it differs from the current one.</summary>
     internal static VirtualRouterState SetRole(

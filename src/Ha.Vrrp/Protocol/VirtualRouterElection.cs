@@ -70,7 +70,7 @@ internal static class VirtualRouterElection
 
         if (theirs == VirtualRouterTimes.ResignPriority)
         {
-            return state.IsHandingOver ? state : AdvertiseNow(settings, state, own, nowNs, ref effects);
+            return state.IsHandingOver ? state : OnOtherResigning(settings, state, own, nowNs, ref effects);
         }
 
         if (state.IsHandingOver)
@@ -103,6 +103,11 @@ internal static class VirtualRouterElection
     {
         var interval = ActiveIntervalOf(settings, state, received.Advert);
         ReleaseAddresses(settings, state, isKept: false, copies: 0, ref effects);
+        if (cause == RoleCause.Outranked)
+        {
+            SendLastAdvert(settings, state, own, ref effects);
+        }
+
         var backup = ResetTimers(state) with
         {
             ActiveIntervalNs = interval,
@@ -113,12 +118,35 @@ internal static class VirtualRouterElection
         return SetRole(backup, VirtualRouterRole.Backup, cause, ref effects);
     }
 
+    // After a partition, the winner may never have received an advertisement of this router, while the clients have
+    // learned this router's MAC address. One more advertisement makes the winner send gratuitous ARP. A virtual MAC
+    // address is the same on both routers, and another frame from it would only draw the traffic back to this port.
+    private static void SendLastAdvert(
+        VirtualRouterSettings settings, in VirtualRouterState state, byte own, ref EffectBuffer effects)
+    {
+        if (!settings.UsesVirtualMac)
+        {
+            SendAdvert(settings, state, own, 1, ref effects, waitsForAddresses: true);
+        }
+    }
+
+    // Another router was also active, and has given up (rule S12 in conformance.md), for example with its sync group
+    // after a partition. The clients may have learned its MAC address.
+    private static VirtualRouterState OnOtherResigning(
+        VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects) =>
+        AnnounceAgain(settings, AdvertiseNow(settings, state, own, nowNs, ref effects), nowNs, ref effects);
+
     // A lower-priority router is also active (rule S14 in conformance.md). Advertise immediately so that it steps down,
     // and resend gratuitous ARP to correct the clients' ARP caches.
     private static VirtualRouterState OnLowerPriority(
         VirtualRouterSettings settings, in VirtualRouterState state, byte own, long nowNs, ref EffectBuffer effects)
     {
-        AddNote(VirtualRouterNote.LowerActive, ref effects);
+        // The last advertisement of a router that was just preempted is no reason for a warning.
+        if (!HasJustAnnounced(state, nowNs))
+        {
+            AddNote(VirtualRouterNote.LowerActive, ref effects);
+        }
+
         var next = settings.AnswersLower ? AdvertiseNow(settings, state, own, nowNs, ref effects) : state;
         return AnnounceAgain(settings, next, nowNs, ref effects);
     }

@@ -131,7 +131,7 @@ public sealed class RouterClassTests
     public void X06_what_one_router_of_a_group_loses_all_lose()
     {
         Assert.Equal(
-            "1:remove 1:Active->Backup(Outranked) 0:remove 0:send(0x3) 0:Active->Backup(SyncGroup)",
+            "1:remove 1:send(100) 1:Active->Backup(Outranked) 0:remove 0:send(0x3) 0:Active->Backup(SyncGroup)",
             ActiveGroup().Hear(5000, 200, router: 1));
         Assert.Equal(
             "0:remove 0:send(0x3) 0:Active->Fault(TrackerFailed) 1:remove 1:send(0x3) 1:Active->Fault(SyncGroup)",

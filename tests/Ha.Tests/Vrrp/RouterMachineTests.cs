@@ -165,23 +165,35 @@ public sealed class RouterMachineTests
     {
         var router = Active(Router() with { Announcements = 1 });
         Assert.Equal("4609.38: send(100) | 5609.38: send(100)", router.RunTo(5610));
-        Assert.Equal("send(100)", router.Hear(6000, 0)); // S12
+        Assert.Equal("send(100) announce", router.Hear(6000, 0)); // S12
         Assert.Equal("7000: send(100)", router.RunTo(7001));
     }
 
     [Theory] // S13, S14, S15, S20: priority, sender; what an active router of priority 100 at 192.0.2.11 does
-    [InlineData(101, "192.0.2.10", true, "remove Active->Backup(Outranked)")]
-    [InlineData(100, "192.0.2.12", true, "remove Active->Backup(Outranked)")]
-    [InlineData(100, "192.0.2.12", false, "remove Active->Backup(Outranked)")] // S15: whatever preempt says
+    [InlineData(101, "192.0.2.10", true, "remove send(100) Active->Backup(Outranked)")]
+    [InlineData(100, "192.0.2.12", true, "remove send(100) Active->Backup(Outranked)")]
+    [InlineData(100, "192.0.2.12", false, "remove send(100) Active->Backup(Outranked)")] // S15: whatever preempt says
     [InlineData(100, "192.0.2.10", true, "note:LowerActive send(100) announce")]
     [InlineData(99, "192.0.2.12", true, "note:LowerActive send(100) announce")]
     [InlineData(100, "192.0.2.11", true, "note:DuplicateAddress")] // S20
-    [InlineData(255, "192.0.2.10", true, "remove Active->Backup(Outranked)")]
+    [InlineData(255, "192.0.2.10", true, "remove send(100) Active->Backup(Outranked)")]
     public void S13_and_S14_between_two_active_ones(byte priority, string source, bool preempt, string expected)
     {
         var router = Active(Router() with { Preempt = preempt });
         Assert.Equal(expected, router.Hear(5000, priority, CraftedReceiver.AddressOf(source)));
     }
+
+    [Fact]
+    public void S13_the_last_advertisement_makes_the_winner_announce_after_a_partition()
+    {
+        var (winner, loser) = (Active(Router(150)), Active());
+        Assert.Contains("send(100)", loser.Hear(5000, 150), StringComparison.Ordinal);
+        Assert.EndsWith("announce", winner.Hear(5001, 100), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void S13_a_router_with_a_virtual_mac_steps_down_silently() => Assert.Equal(
+        "remove Active->Backup(Outranked)", Active(Router() with { UsesVirtualMac = true }).Hear(5000, 150));
 
     [Fact]
     public void S13_the_one_that_yields_waits_for_the_winners_interval()
@@ -196,7 +208,7 @@ public sealed class RouterMachineTests
     {
         var router = Active(Router() with { AnswersLower = false });
         Assert.Equal("note:LowerActive announce", router.Hear(5000, 1));
-        Assert.Equal("note:LowerActive", router.Hear(5010, 1));
+        Assert.Equal("", router.Hear(5010, 1));
         Assert.Equal("note:LowerActive announce", router.Hear(6001, 1));
     }
 
@@ -207,7 +219,7 @@ public sealed class RouterMachineTests
         router.Do(0, VirtualRouterEvent.Start(Own, isLinkUp: false));
         router.Do(10, VirtualRouterEvent.LinkChanged(isUp: true));
         Assert.Equal(VirtualRouterRole.Active, router.State.Role);
-        Assert.Equal("note:SecondOwner remove Active->Backup(Outranked)", router.Hear(2000, 255));
+        Assert.Equal("note:SecondOwner remove send(255) Active->Backup(Outranked)", router.Hear(2000, 255));
         Assert.Equal("note:SecondOwner", router.Hear(3000, 255)); // R16, R17
         Assert.Equal("", router.Hear(4000, 254));
         Assert.EndsWith("install send(255) announce Backup->Active(Preempt)", router.RunTo(7000, "announce"), StringComparison.Ordinal);

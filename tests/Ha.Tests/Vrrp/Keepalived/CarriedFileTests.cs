@@ -29,6 +29,9 @@ public sealed class CarriedFileTests
     [InlineData("virtual_ipaddress {\n192.0.2.100/24\n192.0.2.100\n}", "6: the virtual IP 192.0.2.100 was skipped, because the router already has this address")]
     [InlineData("}\nvrrp_script c {\ninterval 2", "5: vrrp_script c was skipped, because it specifies no script, process or file")]
     [InlineData("lvs_flush", "4: lvs_flush was skipped; it does not affect which host holds a virtual IP")]
+    [InlineData("higher_prio_send_advert", "")]
+    [InlineData("}\nglobal_defs {\nvrrp_higher_prio_send_advert true", "")]
+    [InlineData("higher_prio_send_advert false", "4: higher_prio_send_advert was skipped; an outranked router always sends a last advertisement, so that the winner corrects the clients' ARP caches")]
     public void Each_thing_that_is_left_out_is_said(string lines, string notes) =>
         Assert.Equal(notes, string.Join('|', KeepalivedImport.Of(Text(lines), "lb1").Notes));
 
