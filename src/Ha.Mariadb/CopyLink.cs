@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Ha.Resources.Tls;
 
 namespace Ha.Mariadb;
 
@@ -38,8 +39,9 @@ internal sealed class CopyLink : IDisposable
     public async Task<SslStream> AuthenticateAsServer(Socket socket, string fingerprint, CancellationToken cancel)
     {
         var link = Open(socket, fingerprint);
-        await link.AuthenticateAsServerAsync(
-            new SslServerAuthenticationOptions { ServerCertificate = _own, ClientCertificateRequired = true }, cancel);
+        var options = TlsOptions.ForServer(SslStreamCertificateContext.Create(_own, null, offline: true));
+        options.ClientCertificateRequired = true;
+        await link.AuthenticateAsServerAsync(options, cancel);
         return link;
     }
 
@@ -48,12 +50,9 @@ internal sealed class CopyLink : IDisposable
     public async Task<SslStream> AuthenticateAsClient(Socket socket, string fingerprint, CancellationToken cancel)
     {
         var link = Open(socket, fingerprint);
-        await link.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions
-            {
-                TargetHost = "ha", ClientCertificates = [_own], LocalCertificateSelectionCallback = (_, _, _, _, _) => _own,
-            },
-            cancel);
+        var options = TlsOptions.ForClient("ha");
+        options.ClientCertificateContext = SslStreamCertificateContext.Create(_own, null, offline: true);
+        await link.AuthenticateAsClientAsync(options, cancel);
         return link;
     }
 

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ha.Resources.Database;
+using Ha.Resources.Tls;
 
 namespace Ha.Redis;
 
@@ -20,21 +21,13 @@ internal static class RedisTls
         {
             var own = X509Certificate2.CreateFromPem(
                 Read("tls-client-cert-file", "tls-cert-file"), Read("tls-client-key-file", "tls-key-file"));
-            var policy = new X509ChainPolicy
-            {
-                TrustMode = X509ChainTrustMode.CustomRootTrust,
-                RevocationMode = X509RevocationMode.NoCheck,
-                DisableCertificateDownloads = true,
-            };
-            policy.CustomTrustStore.ImportFromPem(Read("tls-ca-cert-file", "tls-ca-cert-file"));
-            return new SslClientAuthenticationOptions
-            {
-                TargetHost = "redis",
-                CertificateChainPolicy = policy,
-                ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
-                RemoteCertificateValidationCallback = (_, _, _, errors) =>
-                    (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
-            };
+            var options = TlsOptions.ForClient("redis");
+            options.CertificateChainPolicy!.TrustMode = X509ChainTrustMode.CustomRootTrust;
+            options.CertificateChainPolicy.CustomTrustStore.ImportFromPem(Read("tls-ca-cert-file", "tls-ca-cert-file"));
+            options.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
+            options.RemoteCertificateValidationCallback = (_, _, _, errors) =>
+                (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
+            return options;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {

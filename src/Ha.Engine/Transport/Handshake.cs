@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Ha.Actors.Messaging;
+using Ha.Resources.Tls;
 
 namespace Ha.Engine.Transport;
 
@@ -80,20 +81,17 @@ internal static class Handshake
     /// <param name="protocol">The application protocol to offer; null for the engine's own.</param>
     public static Task Secure(
         SslStream stream, SslStreamCertificateContext shown, Func<byte[], bool> isRight, CancellationToken cancel,
-        SslApplicationProtocol? protocol = null) =>
-        stream.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions
-            {
-                TargetHost = "ha",
-                ApplicationProtocols = protocol is { } offered ? [offered] : null,
-                ClientCertificateContext = shown,
-                EnabledSslProtocols = SslProtocols.Tls13,
-                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-                AllowTlsResume = false,
-                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-                    PublicKeyOf(certificate) is { } publicKey && isRight(publicKey),
-            },
-            cancel);
+        SslApplicationProtocol? protocol = null)
+    {
+        var options = TlsOptions.ForClient("ha");
+        options.ApplicationProtocols = protocol is { } offered ? [offered] : null;
+        options.ClientCertificateContext = shown;
+        options.EnabledSslProtocols = SslProtocols.Tls13;
+        options.AllowTlsResume = false;
+        options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+            PublicKeyOf(certificate) is { } publicKey && isRight(publicKey);
+        return stream.AuthenticateAsClientAsync(options, cancel);
+    }
 
     /// <summary>Returns the public key of a certificate, or null if there is no certificate.</summary>
     public static byte[]? PublicKeyOf(X509Certificate? certificate) =>
@@ -110,24 +108,19 @@ internal static class Handshake
         SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, bool servesRequests, CancellationToken cancel)
     {
         byte[]? joinerKey = null;
-        await stream.AuthenticateAsServerAsync(
-            new SslServerAuthenticationOptions
-            {
-                ServerCertificateContext = key.Context,
-                ClientCertificateRequired = true,
-                ApplicationProtocols = servesRequests ? [PeerRequests.Protocol] : null,
-                EnabledSslProtocols = SslProtocols.Tls13,
-                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-                AllowTlsResume = false,
-                AllowRenegotiation = false,
-                RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-                {
-                    var shown = PublicKeyOf(certificate);
-                    joinerKey = shown is not null && !key.IsOurs(shown) && isInvited(shown) ? shown : null;
-                    return joinerKey is not null || (shown is not null && key.IsOurs(shown));
-                },
-            },
-            cancel);
+        var options = TlsOptions.ForServer(key.Context);
+        options.ClientCertificateRequired = true;
+        options.ApplicationProtocols = servesRequests ? [PeerRequests.Protocol] : null;
+        options.EnabledSslProtocols = SslProtocols.Tls13;
+        options.AllowTlsResume = false;
+        options.AllowRenegotiation = false;
+        options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+        {
+            var shown = PublicKeyOf(certificate);
+            joinerKey = shown is not null && !key.IsOurs(shown) && isInvited(shown) ? shown : null;
+            return joinerKey is not null || (shown is not null && key.IsOurs(shown));
+        };
+        await stream.AuthenticateAsServerAsync(options, cancel);
         return joinerKey;
     }
 

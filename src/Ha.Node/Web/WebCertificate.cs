@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ha.Cli;
 using Ha.Node.Settings;
+using Ha.Resources.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Ha.Node.Web;
@@ -46,11 +47,12 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
     /// <summary>Returns TLS options that use the current certificate for each new connection.</summary>
     public TlsHandshakeCallbackOptions Handshake() => new()
     {
-        OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions
+        OnConnection = _ =>
         {
-            ServerCertificateContext = Current(),
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-        }),
+            var options = TlsOptions.ForServer(Current());
+            options.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
+            return ValueTask.FromResult(options);
+        },
     };
 
     /// <summary>Returns the certificate, reloading it if its file has changed.</summary>

@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using System.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.Resources.Tls;
 
 namespace Ha.Vrrp.Track;
 
@@ -158,21 +159,11 @@ internal static class NetworkProbe
     private static async Task<Stream> StartTls(Stream plain, string host, CancellationToken cancel)
     {
         var stream = new SslStream(plain);
-        var options = new SslClientAuthenticationOptions
-        {
-            TargetHost = host.StartsWith('[') ? "" : host.Split(':')[0],
-            CipherSuitesPolicy = s_cipherSuites.Value,
+        var options = TlsOptions.ForClient(host.StartsWith('[') ? "" : host.Split(':')[0]);
+        options.CipherSuitesPolicy = s_cipherSuites.Value;
 #pragma warning disable CA5359 // A check sends no secret, and a certificate rarely names the server's own address.
-            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+        options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
 #pragma warning restore CA5359
-
-            // Otherwise a server's certificate could make this host download from any URL.
-            CertificateChainPolicy = new()
-            {
-                DisableCertificateDownloads = true,
-                RevocationMode = System.Security.Cryptography.X509Certificates.X509RevocationMode.NoCheck,
-            },
-        };
         try
         {
             await stream.AuthenticateAsClientAsync(options, cancel);
