@@ -80,6 +80,9 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
         {
             ["PATH"] = AgentPaths.SearchPath,
             ["LC_ALL"] = "C",
+
+            // With this, the packaged agents turn off their own short timeouts, so that only the cluster's applies.
+            ["PCMK_service"] = "pacemaker-fenced",
         };
         var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel);
 

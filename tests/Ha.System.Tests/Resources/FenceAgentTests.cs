@@ -38,6 +38,13 @@ public sealed class FenceAgentTests : IDisposable
     }
 
     [Fact]
+    public async Task An_agent_is_told_to_turn_off_its_own_timeouts_as_under_Pacemaker()
+    {
+        Agent("echo $PCMK_service\n");
+        Assert.Equal("pacemaker-fenced", (await Run("off", "n1", "")).Text);
+    }
+
+    [Fact]
     public async Task A_parameter_cannot_smuggle_in_another()
     {
         Agent($"cat > {_folder.File("in")}\n");
