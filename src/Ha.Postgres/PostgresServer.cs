@@ -113,6 +113,15 @@ internal sealed class PostgresServer : DatabaseServer
     /// <summary>Queries the server's status. Returns null if the query fails.</summary>
     public async Task<PostgresStatus?> QueryStatus(CancellationToken cancel)
     {
+        // A smart shutdown refuses new clients, but serves open sessions and waits for them. The agent's own session
+        // would hide that state and prolong it forever.
+        if (Process.IsShuttingDown())
+        {
+            CloseSession();
+            (IsFull, LastError) = (false, "the server is shutting down, and refuses new connections");
+            return null;
+        }
+
         if (await Session(cancel) is not { } session)
         {
             return null;

@@ -317,6 +317,21 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
         }
     }
 
+    /// <summary>True if <c>postmaster.pid</c> shows that PostgreSQL has been asked to shut down.</summary>
+    public bool IsShuttingDown() => account.Impersonate(() =>
+    {
+        // The eighth line is the postmaster's status. Source: LOCK_FILE_LINE_PM_STATUS in PostgreSQL's pidfile.h.
+        const int statusLine = 7;
+        try
+        {
+            return File.ReadLines(Path.Combine(data, "postmaster.pid")).ElementAtOrDefault(statusLine)?.Trim() == "stopping";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    });
+
     private int? LockedBy() => Holder(Path.Combine(data, "postmaster.pid"));
 
     /// <summary>Returns the PID in a lock file, or null if there is none.</summary>

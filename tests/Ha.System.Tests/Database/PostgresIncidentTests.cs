@@ -23,6 +23,15 @@ public sealed class PostgresIncidentTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_smart_shutdown_is_not_held_up_by_the_agent_and_fails_the_monitor()
+    {
+        using var farm = await Start("n1", "n2");
+        farm.Signal("n1", "TERM");
+        await farm.Until("a failed monitor", async () =>
+            (await farm.Order("n1", "monitor")).Code is OcfExit.NotRunning or OcfExit.FailedPromoted);
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_login_that_the_server_has_begun_to_refuse_is_reported()
     {
         using var farm = await Start("n1", "n2");
