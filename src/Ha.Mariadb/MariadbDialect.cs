@@ -98,6 +98,8 @@ internal sealed class MariadbDialect : ServerDialect
         "--rpl-semi-sync-slave-enabled=0", "--rpl-semi-sync-master-enabled=0",
         "--rpl-semi-sync-master-timeout=4294967295", "--rpl-semi-sync-master-wait-no-slave=1",
         "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
+        // Since 11.4, binary logs expire by default only while a replica is connected, and a replica has none.
+        "--loose-slave-connections-needed-for-purge=0",
         $"--init-rpl-role={(keepsBinlog ? "MASTER" : "SLAVE")}",
         .. ValueOf(configured, "log-bin") is null ? [$"--log-bin={DefaultBinlog}"] : Array.Empty<string>(),
     ];

@@ -118,6 +118,7 @@ public sealed class MariadbDecisionTests
         Assert.Contains("--slave-parallel-threads=16", follower);
         Assert.Contains("--init-rpl-role=SLAVE", follower);
         Assert.Contains("--log-bin=ha-bin", follower);
+        Assert.Contains("--loose-slave-connections-needed-for-purge=0", follower);
 
         // An old primary is somebody else when it follows: a server skips what it wrote itself.
         Assert.Equal(4, new[]
