@@ -67,7 +67,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var wrong = Others.Where(node => users.Select(user => user.Split(' '))
                 .FirstOrDefault(rules => rules.ElementAtOrDefault(1) == RedisServer.UserOf(node)) is var found
                 && IsAllowed(node)
-            ? found is null || !((string[])["on", server.PasswordHash, "+psync"]).All(found.Contains)
+            ? found is null || !((string[])["on", server.PasswordHash, "+psync", "+sync"]).All(found.Contains)
             : found is not null && found.Contains("on")).ToList();
         return wrong.Count == 0 ? [] :
             [new SettingDrift(AclDrift, $"the replication login of {PromotionChecks.Names(wrong)} is missing or was changed in this primary's ACL", CanRestore: true)];

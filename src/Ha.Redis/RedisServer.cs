@@ -221,8 +221,10 @@ internal sealed class RedisServer : DatabaseServer
     /// that server was started.</summary>
     public string[] AllowReplica(string node) =>
     [
-        "acl", "setuser", UserOf(node), "reset", "on",
-        PasswordHash, "+psync", "+replconf", "+ping",
+        "acl", "setuser", UserOf(node), "reset", "on", PasswordHash, "+psync", "+replconf", "+ping",
+
+        // Valkey's dual-channel replication fetches the data with SYNC.
+        "+sync",
     ];
 
     /// <summary>The replicas' password as an ACL rule.</summary>

@@ -21,6 +21,15 @@ public sealed class RedisIncidentTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task A_replica_may_use_SYNC_even_if_an_earlier_release_created_its_user()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        await farm.Ask("n1", "acl setuser ha-n2 -sync");
+        await farm.Until("the permission", async () => await farm.Ask("n1", "acl dryrun ha-n2 sync") == "OK");
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task A_replica_that_was_stopped_while_the_primary_wrote_alone_is_not_promoted()
     {
         using var farm = await RedisFarm.Prepare("n1", "n2");
