@@ -326,6 +326,20 @@ public sealed class RunningClusterTests
         Assert.Contains("start app n2", FailOnN1(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("resources.app.meta { resource-stickiness = INFINITY, migration-threshold = INFINITY }", 50)]
+    [InlineData("resources.app.meta.resource-stickiness = 0", 10)]
+    [InlineData("resources.web.agent = \"ocf:lab:web\", groups.both.members = [app, web]", 160)]
+    [InlineData("resources.web.agent = \"ocf:lab:web\", constraints.colocation.c { rsc = web, with-rsc = app, score = INFINITY }", 160)]
+    public void A_start_that_is_held_back_keeps_its_node(string more, int scoreOfOther)
+    {
+        Begin(App + more);
+        Configure($"{App}{more}\nconstraints.location.other {{ rsc = app, node = n3, score = {scoreOfOther} }}");
+        Assert.Contains("start app n1", FailOnN1(), StringComparison.Ordinal);
+        Assert.Equal("stop app n1", FailOnN1());
+        Assert.Contains("start app n1", Do("pass 1", "settle"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_running_resource_is_not_stopped_while_its_preferred_node_backs_off()
     {

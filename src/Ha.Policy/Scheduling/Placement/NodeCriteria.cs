@@ -30,6 +30,7 @@ internal static class NodeCriteria
             ApplyStickiness(run, resource);
         }
 
+        HeldStarts.Apply(run);
         foreach (var resource in run.Resources)
         {
             foreach (var node in run.Nodes)
