@@ -51,6 +51,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <summary>The value of <see cref="_localCib"/> at the time when this node last notified its replica that it runs
     /// no resources. It prevents duplicate notifications.</summary>
     private Cib? _reportedEmptyFor;
+    private ValueList<string> _localStops;
     private (Cib? Alone, long At, bool WasBusy) _lastStopPlan;
     /// <summary>The reason why this node must stop all resources; empty normally. Invariant: no intent is accepted
     /// while it is set.</summary>
@@ -205,6 +206,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             // The stops that this node ran on its own are not in the log. Report a new incarnation, so that all
             // resources are probed again. That also cancels the fencing that was requested during its absence.
             _localCib = null;
+            PublishLocalStops([]);
             _generation++;
             _results.Clear();
             _recurring.Cancel(_ => true);
@@ -388,6 +390,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
         var isFatal = !_view!.Cib.Configuration.Properties.SelectMany(set => set.Values).Any(pair =>
             pair.Name == "start-failure-is-fatal" && BooleanText.IsFalse(pair.Value));
+        result = DeviceMonitorRules.Adapt(intent, result);
         var change = ResultRules.Record(intent, result, _self, isFatal, Now);
         if (_localCib is not null)
         {

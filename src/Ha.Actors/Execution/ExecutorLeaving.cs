@@ -119,6 +119,7 @@ public sealed partial class ExecutorActor
             Must.Hold(intent.Node == _self && intent.Entry.Operation is OperationName.Stop or OperationName.Demote);
             if (!_running.Values.Any(running => running.ResourceId == intent.ResourceId))
             {
+                PublishLocalStops([.. _localStops.Union([InstanceId.ResourceOf(intent.ResourceId)])]);
                 Enqueue(intent);
             }
         }
@@ -137,6 +138,12 @@ public sealed partial class ExecutorActor
     }
 
     private bool MustHandOver => _wasActive && _view is { } view && LocalStopRules.MustHandOver(view, Context.Now);
+
+    private void PublishLocalStops(ValueList<string> resources)
+    {
+        _localStops = resources;
+        Context.System.EventStream.Publish(new LocalStopsChanged(resources));
+    }
 
     private bool MustStopLocally(ReplicaView view)
     {

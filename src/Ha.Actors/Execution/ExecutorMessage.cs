@@ -39,6 +39,11 @@ public abstract record ExecutorMessage
 /// <param name="Remaining">The resources that may still be running.</param>
 public sealed record EverythingStopped(string Reason, ValueList<string> Remaining);
 
+/// <summary>Published when the node begins to stop or demote a resource without the coordinator, and again when it is
+/// back under the coordinator's control.</summary>
+/// <param name="Resources">All primitives that are affected so far; empty at the end.</param>
+public sealed record LocalStopsChanged(ValueList<string> Resources);
+
 /// <summary>The executor has no active epoch, and has finished or dropped every operation that was committed up to
 /// this index. The CIB may still show them as pending.</summary>
 internal sealed record ExecutorIdle(long CommitIndex)

@@ -18,6 +18,9 @@ internal sealed record LocalFacts
     /// only the failures that are not committed yet.</summary>
     public ValueList<CibChange.RecordResult> Results { get; init; }
 
+    /// <summary>The primitives that this node has begun to stop or demote without the coordinator.</summary>
+    public ValueList<string> StopsBegun { get; init; }
+
     /// <summary>When this node reported each currently unreachable node as lost, in Unix seconds. Empty in an
     /// epoch.</summary>
     public ValueMap<long> LostAt { get; init; }

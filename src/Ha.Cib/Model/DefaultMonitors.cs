@@ -4,7 +4,7 @@ namespace Ha.InformationBase.Model;
 /// while the cluster reports it as running.</summary>
 /// <remarks><c>ha apply</c> stores default monitors with the intervals that the agents suggest. The scheduler adds them
 /// to every other configuration, with <see cref="Interval"/>. A monitor with <c>enabled = false</c> turns them off.
-/// Fence devices get none: they serve no clients, and some BMCs fail when they are polled.</remarks>
+/// Fence devices get one too, because no node can fail over while its device is dead.</remarks>
 public static class DefaultMonitors
 {
     /// <summary>The interval if the agent's suggestion is unknown. pcs uses the same.</summary>
@@ -67,7 +67,7 @@ public static class DefaultMonitors
             ? primitive.Operations.Where(one => !IsDefaultMonitor(one)).ToValueList() : primitive.Operations;
         var template = configuration.TemplateOf(primitive);
         var written = template?.Complete(primitive with { Operations = own }).Operations ?? own;
-        if ((primitive.Agent ?? template?.Agent) is not { IsFencing: false } agent
+        if ((primitive.Agent ?? template?.Agent) is not { } agent
             || written.Any(one => one.Name == OperationName.Monitor
                 && BooleanText.IsFalse(one.Attributes.GetValueOrDefault("enabled"))))
         {
@@ -83,7 +83,9 @@ public static class DefaultMonitors
             }
 
             var added = primitive.Operations.FirstOrDefault(one => IsDefaultMonitor(one) && RoleOf(one) == role)
-                ?? Create(configuration, primitive, role, monitors, metadataOf?.Invoke(agent));
+                ?? (agent.IsFencing
+                    ? ForDevice(Create(configuration, primitive, role, monitors, metadata: null), written)
+                    : Create(configuration, primitive, role, monitors, metadataOf?.Invoke(agent)));
 
             // The interval identifies a monitor, so it must be unique within the resource.
             while (monitors.Exists(one => one.Interval == added.Interval))
@@ -123,6 +125,23 @@ public static class DefaultMonitors
             Interval = suggested?.Interval ?? Interval,
             Attributes = role.Length == 0 ? attributes : attributes.SetItem("role", role),
             Origin = primitive.Origin,
+        };
+    }
+
+    // A device's start makes the same call as its monitor, so a slow device needs the same timeout for both. An on-fail
+    // in op-defaults is meant for services, and must not fence a node because a BMC does not answer.
+    private static OperationDefinition ForDevice(OperationDefinition monitor, ValueList<OperationDefinition> written)
+    {
+        var attributes = monitor.Attributes;
+        var start = written.FirstOrDefault(one => one.Name == OperationName.Start);
+        if (!attributes.ContainsKey("timeout") && start?.Attributes.GetValueOrDefault("timeout") is { } timeout)
+        {
+            attributes = attributes.SetItem("timeout", timeout);
+        }
+
+        return monitor with
+        {
+            Attributes = attributes.ContainsKey("on-fail") ? attributes : attributes.SetItem("on-fail", "restart"),
         };
     }
 

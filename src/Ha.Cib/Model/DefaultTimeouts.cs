@@ -9,6 +9,7 @@ public static class DefaultTimeouts
     public static readonly TimeSpan General = TimeSpan.FromSeconds(20);
 
     // Longer than the 90 s after which systemd, by default, gives up on a start or kills a service that does not stop.
+    // The agent extends this for a unit with longer timeouts.
     private static readonly TimeSpan s_unit = TimeSpan.FromSeconds(100);
 
     private static readonly string[] s_actions =
@@ -16,6 +17,23 @@ public static class DefaultTimeouts
         OperationName.Start, OperationName.Stop, OperationName.Promote, OperationName.Demote, OperationName.MigrateTo,
         OperationName.MigrateFrom,
     ];
+
+    /// <summary>Returns the timeout that the administrator has set for an action of a resource, on the operation, in
+    /// its template or in <c>op-defaults</c>. Returns null if there is none.</summary>
+    public static NameValue? Configured(Configuration configuration, string resourceId, string action)
+    {
+        var id = InstanceId.ResourceOf(resourceId);
+        var primitive = configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            .FirstOrDefault(one => one.Id == id);
+        var written = (primitive is null ? [] : configuration.WithTemplate(primitive).Operations)
+            .FirstOrDefault(one => one.Name == action && !DefaultMonitors.IsDefault(one));
+        if (written?.Attributes.GetValueOrDefault("timeout") is { } timeout)
+        {
+            return new NameValue("timeout", timeout) { Origin = written.Origin };
+        }
+
+        return written?.Meta.FindFirst("timeout") ?? configuration.OperationDefaults.FindFirst("timeout");
+    }
 
     /// <summary>Returns the operations to add to a primitive.</summary>
     /// <param name="configuration">The configuration.</param>

@@ -18,6 +18,12 @@ internal static class AgentInspection
 {
     private const int MaxConcurrentQueries = 4;
 
+    private static readonly (string Action, string Setting, string Consequence)[] s_unitTimeouts =
+    [
+        (OperationName.Start, "TimeoutStartSec", "a slow start would count as failed"),
+        (OperationName.Stop, "TimeoutStopSec", "a slow stop would fail, which by default gets the node fenced"),
+    ];
+
     /// <summary>Returns the parsed file with the diagnostics from this host and the agents' default monitors
     /// added. If any diagnostic is an error, the result contains no configuration.</summary>
     /// <param name="read">The parsed file; returned unchanged if it already has errors.</param>
@@ -37,8 +43,9 @@ internal static class AgentInspection
         var known = await QueryMetadata(primitives, settings, cancel);
         var secrets = settings.OpenSecrets();
         var found = primitives
-            .SelectMany(primitive => CheckParameters(primitive, known[primitive.Agent!]).Concat(
-                MissingSecrets(primitive, secrets)))
+            .SelectMany(primitive => CheckParameters(primitive, known[primitive.Agent!])
+                .Concat(CheckUnitTimeouts(configuration, primitive, known[primitive.Agent!]))
+                .Concat(MissingSecrets(primitive, secrets)))
             .ToList();
         if (Witnesses.Contains(configuration, settings.Name))
         {
@@ -199,6 +206,29 @@ internal static class AgentInspection
             default:
                 return AgentMetadataChecks.Check(primitive, null);
         }
+    }
+
+    /// <summary>Warns about configured timeouts that end an operation while systemd still waits for the unit.</summary>
+    internal static IReadOnlyList<Diagnostic> CheckUnitTimeouts(
+        Configuration configuration, Primitive primitive, AgentDescription description)
+    {
+        var diagnostics = new DiagnosticList();
+        foreach (var (action, setting, consequence) in s_unitTimeouts)
+        {
+            if ((description as AgentDescription.Known)?.UnitTimeouts.For(action) is not { } ofUnit
+                || DefaultTimeouts.Configured(configuration, primitive.Id, action) is not { Value: { } text } written
+                || HoconUnits.TryDuration(text, "s", out var configured).Length > 0 || configured >= ofUnit)
+            {
+                continue;
+            }
+
+            diagnostics.Warning(
+                "HA2126", new Position(written.Origin.File ?? "", written.Origin.Line, written.Origin.Column),
+                $"'{primitive.Id}': the {action} timeout of {text} is shorter than the {HoconUnits.Show(ofUnit)} that the unit's {setting} allows, so {consequence}",
+                $"remove the timeout to use the unit's, set a longer one, or lower {setting} in the unit");
+        }
+
+        return diagnostics.Items;
     }
 
     // Warns about parameters that refer to a secret that this host does not have. Skipped for non-root users, who

@@ -46,13 +46,6 @@ internal static class AgentSnippet
             yield return $"{name} {{ {Timeout(name)} }}";
         }
 
-        if (metadata.Agent.Class == "systemd")
-        {
-            // By default, systemd allows a unit 90 s for each.
-            yield return "start { timeout = 100s }";
-            yield return "stop { timeout = 100s }";
-        }
-
         var interval = metadata.Actions
             .FirstOrDefault(action => action is { Name: OperationName.Monitor, Interval.Ticks: > 0 })
             ?.Interval ?? TimeSpan.FromSeconds(10);

@@ -1,9 +1,12 @@
+using Ha.Actors.Execution;
+using Ha.Actors.Replication;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Health;
 
-/// <summary>Decides the answers to load balancers' health checks, from the committed state alone.</summary>
+/// <summary>Decides the answers to load balancers' health checks, from the committed state and what this node has
+/// done or observed since.</summary>
 /// <remarks>The paths are /active, /promoted and /unpromoted, followed by a resource. /primary and /replica are
 /// Patroni's names; for a built-in database, /replica also requires that the replica may serve reads. The resource may
 /// be left out if the cluster has exactly one promotable clone.</remarks>
@@ -19,16 +22,16 @@ internal static class HealthChecks
     public const int No = 503;
 
     /// <summary>Returns the HTTP status for a path.</summary>
-    /// <param name="isActive">False if this node has no quorum, so that its state may be out of date.</param>
-    public static int StatusOf(Cib cib, string self, bool isActive, string path)
+    public static int StatusOf(ReplicaView view, LocalFacts local, string path)
     {
+        var (cib, self) = (view.Cib, view.Self);
         var words = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (words is not ["active" or "promoted" or "unpromoted" or "primary" or "replica", ..] || words.Length > 2)
         {
             return Unknown;
         }
 
-        if (!isActive)
+        if (!CanRelyOnCib(view, local))
         {
             return No;
         }
@@ -38,7 +41,9 @@ internal static class HealthChecks
             return Unknown;
         }
 
-        var roles = ResourceTree.Of(resource).OfType<Primitive>().Select(one => ActivityOf(cib, self, one.Id)).ToList();
+        var roles = ResourceTree.Of(resource).OfType<Primitive>()
+            .Select(one => HasChangedLocally(local, one.Id) ? Activity.Unknown : ActivityOf(cib, self, one.Id))
+            .ToList();
         var isServing = roles.Count > 0 && words[0] switch
         {
             "active" => roles.TrueForAll(role => role is Activity.Started or Activity.Promoted),
@@ -48,6 +53,14 @@ internal static class HealthChecks
         };
         return isServing ? Yes : No;
     }
+
+    // A node without quorum keeps its roles until it gives them up itself, because no other node takes them over before
+    // it has fenced this one. A daemon that has never had quorum has only the state from before its start.
+    private static bool CanRelyOnCib(ReplicaView view, LocalFacts local) =>
+        view.IsActive || (local.WasActive && !LocalStopRules.MayOthersTakeOver(view.Cib, view.Hosts));
+
+    private static bool HasChangedLocally(LocalFacts local, string id) =>
+        local.StopsBegun.Contains(id) || local.ResultOf(id) is not null;
 
     private static Resource? Find(Configuration configuration, string? id) => id is not null
         ? configuration.Resources.SelectMany(ResourceTree.Of).FirstOrDefault(resource => resource.Id == id)

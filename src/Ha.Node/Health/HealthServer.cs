@@ -61,16 +61,15 @@ internal sealed class HealthServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(options =>
         {
             ApiServer.ApplyLimits(options);
-            options.Limits.MaxConcurrentConnections = MaxConnections;
+            FairConnectionLimit.Apply(options, MaxConnections);
             options.Limits.MaxRequestBodySize = 0;
             options.Listen(address);
         }).UseShutdownTimeout(s_endTimeout);
         var app = builder.Build();
         app.Run(context =>
         {
-            var view = node.View;
             context.Response.StatusCode = context.Request.Method is "GET" or "HEAD" or "OPTIONS"
-                ? HealthChecks.StatusOf(view.Cib, view.Self, view.IsActive, context.Request.Path.Value ?? "")
+                ? HealthChecks.StatusOf(node.View, node.Local, context.Request.Path.Value ?? "")
                 : StatusCodes.Status405MethodNotAllowed;
             context.Response.Headers.CacheControl = "no-store";
             context.Response.ContentLength = 0;

@@ -24,8 +24,12 @@ internal sealed partial class NodeHost
     public string? GivenName { get; init; }
 
     /// <inheritdoc/>
-    public LocalFacts Local =>
-        _localEvents.Facts with { ChangedAt = _stateTimes.ChangedAt, Events = () => EventsAfter(0) };
+    public LocalFacts Local => _localEvents.Facts with
+    {
+        StopsBegun = _localStops.Resources,
+        ChangedAt = _stateTimes.ChangedAt,
+        Events = () => EventsAfter(0),
+    };
 
     /// <inheritdoc/>
     public long ClusterSeconds => View.Seconds(_system.Scheduler.MonotonicClock, _system.Scheduler.Now);

@@ -75,6 +75,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly StartedDefinitionFiles _definitions;
     private readonly MetricsCollector? _metrics;
     private HealthServer? _health;
+    private volatile LocalStopsChanged _localStops = new([]);
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ILoggingAdapter _log;
     private readonly IActorRef _node;
@@ -122,6 +123,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _systemd = new SystemdAgent(settings.RunDirectory)
         {
             IsUnmanaged = resource => MaintenanceRules.IsUnmanaged(View.Cib, resource, settings.Name),
+            HasConfiguredTimeout = (resource, action) =>
+                DefaultTimeouts.Configured(View.Cib.Configuration, resource, action) is not null,
             OnUnitChanged = MonitorNow,
         };
         _cgroups = CreateCgroups(settings);
@@ -159,6 +162,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             new LsbAgents(settings.InitDirectory, journal, Log, _cgroups), secrets, started)
         { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
         Subscribe<EverythingStopped>(OnEverythingStopped);
+        Subscribe<LocalStopsChanged>(stops => _localStops = stops);
         Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
         Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}. This is a bug in ha. Please report it, with the output of 'ha report'."));
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
@@ -281,7 +285,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue)),
             Fail = Exit,
             Watchdog = _watchdog,
-            SbdProblem = devices => Task.Run(() => sbd.Problem(devices)),
+            SbdProblem = devices => Task.Run(() => sbd.Problem(devices, _settings.Name, CancellationToken.None)),
             Disk = new StateDisk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
             InheritsResources = started.MayRunAny,
             Started = _definitions,

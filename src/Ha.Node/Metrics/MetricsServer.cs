@@ -103,7 +103,7 @@ internal sealed class MetricsServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(options =>
         {
             ApiServer.ApplyLimits(options);
-            options.Limits.MaxConcurrentConnections = MaxConnections;
+            FairConnectionLimit.Apply(options, MaxConnections);
             options.Limits.MaxRequestBodySize = 0;
             options.Listen(settings.Listen!, listen =>
             {

@@ -53,7 +53,7 @@ internal static class WebUiApp
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(options =>
         {
             ApiServer.ApplyLimits(options);
-            options.Limits.MaxConcurrentConnections = WebLimits.MaxConnections;
+            FairConnectionLimit.Apply(options, WebLimits.MaxConnections);
             listen(options);
         }).UseShutdownTimeout(s_endTimeout);
         builder.Services.AddRoutingCore();

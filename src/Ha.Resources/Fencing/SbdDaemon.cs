@@ -39,6 +39,18 @@ internal sealed record SbdDaemon(string ProcessId, ValueMap<string> Slots)
         (FencingDevices.ParametersOf(device).GetValueOrDefault("devices") ?? "")
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
+    /// <summary>Returns the names of a disk's slots by number; empty if the disk cannot be read.</summary>
+    public static async Task<Dictionary<string, string>> SlotsOn(
+        string disk, IHostReader host, CancellationToken cancel)
+    {
+        // The output has lines such as "0	n1	clear".
+        var list = await host.Query("sbd", ["-d", disk, "list"], cancel) ?? "";
+        return list.Split('\n')
+            .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .Where(words => words.Length >= 3).DistinctBy(words => words[0])
+            .ToDictionary(words => words[0], words => words[1], StringComparer.Ordinal);
+    }
+
     /// <summary>Returns why a daemon would miss a device's message, or an empty string if it would not.</summary>
     /// <remarks>A message counts as sent when it is on a majority of the disks, so half of them suffice for reading
     /// it.</remarks>
@@ -61,6 +73,11 @@ internal sealed record SbdDaemon(string ProcessId, ValueMap<string> Slots)
     /// <summary>True if the daemon has opened a watchdog device.</summary>
     public bool HasWatchdog(IHostReader host) => host.List($"/proc/{ProcessId}/fd").Any(descriptor =>
         Path.GetFileName(host.Resolve($"/proc/{ProcessId}/fd/{descriptor}")).StartsWith("watchdog", StringComparison.Ordinal));
+
+    /// <summary>Returns the name of the slot that the daemon watches on a disk, or null if that is unknown.</summary>
+    /// <param name="names">The result of <see cref="SlotsOn"/> for that disk.</param>
+    public string? WatchedName(string disk, Dictionary<string, string> names, IHostReader host) =>
+        Slots.GetValueOrDefault(host.Resolve(disk)) is { } number ? names.GetValueOrDefault(number) : null;
 
     // The name is read first, because reading the command line of a process that hangs in the kernel can block.
     private static string TitleOf(IHostReader host, string id) =>

@@ -16,29 +16,82 @@ internal sealed class SbdGuard(IResourceAgents agents, IHostReader host, Func<Co
     private volatile Verified? _verified;
 
     /// <inheritdoc/>
-    public Task<AgentResult> Run(AgentRequest request, CancellationToken cancel) =>
-        request.Action is OperationName.Start or OperationName.Promote or OperationName.MigrateFrom
-        && !request.Agent.IsFencing
-        && Problem(FencingDevices.SbdDevicesFor(configuration(), request.Node)) is { Length: > 0 } problem
-            ? Task.FromResult(AgentResult.NotRun(1, $"this node is not allowed to start or promote resources: fence_sbd would be unable to reset the node, because {problem}"))
-            : agents.Run(request, cancel);
+    public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    {
+        if (request.Action is not (OperationName.Start or OperationName.Promote or OperationName.MigrateFrom)
+            || request.Agent.IsFencing)
+        {
+            return await agents.Run(request, cancel);
+        }
+
+        // A start does not wait for another attempt to read the slots, which hangs together with the disk.
+        var devices = FencingDevices.SbdDevicesFor(configuration(), request.Node);
+        var problem = StillVerified(devices) is null ? await Problem(devices, request.Node, cancel) : "";
+        return problem.Length > 0
+            ? AgentResult.NotRun(1, $"this node is not allowed to start or promote resources: fence_sbd would be unable to reset the node, because {problem}")
+            : await agents.Run(request, cancel);
+    }
 
     /// <summary>Returns why one of the devices could not reset this host, or an empty string if all could.</summary>
-    public string Problem(ValueList<Primitive> devices)
+    /// <param name="devices">The devices that fence this node.</param>
+    /// <param name="self">The name of this node.</param>
+    /// <param name="cancel">Cancels the reading of the disks.</param>
+    public async Task<string> Problem(ValueList<Primitive> devices, string self, CancellationToken cancel)
     {
         // A watcher exits when its disk fails, and sbd then resets the host by itself. That must not be reported,
         // because the other nodes would refuse to take over. A daemon is therefore verified only once.
-        if (devices.IsEmpty || (_verified is { } known && known.Devices == devices && known.Daemon.IsRunning(host)))
+        var known = StillVerified(devices);
+        if (devices.IsEmpty || known is { HasKnownSlots: true })
         {
             return "";
         }
 
-        var daemon = SbdDaemon.Find(host);
-        var problem = devices.Select(device => SbdDaemon.ProblemOf(daemon, device, host))
-            .FirstOrDefault(text => text.Length > 0);
-        _verified = problem is null ? new Verified(daemon!, devices) : null;
-        return problem ?? "";
+        var daemon = known?.Daemon ?? SbdDaemon.Find(host);
+        if (known is null && ProblemOfDaemon(daemon, devices) is { Length: > 0 } problem)
+        {
+            return problem;
+        }
+
+        var slots = await WatchedSlots(daemon!, devices, self, cancel);
+        if (slots.Find(slot => slot.Watched != slot.Written) is { } wrong)
+        {
+            _verified = null;
+            return $"the sbd daemon watches the slot of {SafeText.Of(wrong.Watched)} instead of {wrong.Written} on the disk {wrong.Disk}";
+        }
+
+        _verified = new Verified(daemon!, devices, HasKnownSlots: slots.Count > 0);
+        return "";
     }
 
-    private sealed record Verified(SbdDaemon Daemon, ValueList<Primitive> Devices);
+    private Verified? StillVerified(ValueList<Primitive> devices) =>
+        _verified is { } known && known.Devices == devices && known.Daemon.IsRunning(host) ? known : null;
+
+    private string ProblemOfDaemon(SbdDaemon? daemon, ValueList<Primitive> devices) =>
+        devices.Select(device => SbdDaemon.ProblemOf(daemon, device, host)).FirstOrDefault(text => text.Length > 0)
+        ?? (daemon!.HasWatchdog(host) ? "" : "the sbd daemon uses no watchdog");
+
+    // Leaves out the disks that cannot be read.
+    private async Task<List<Slot>> WatchedSlots(
+        SbdDaemon daemon, ValueList<Primitive> devices, string self, CancellationToken cancel)
+    {
+        var slots = new List<Slot>();
+        foreach (var device in devices)
+        {
+            var written = FencingDevices.PlugOf(self, FencingDevices.ParametersOf(device));
+            foreach (var disk in SbdDaemon.DisksOf(device))
+            {
+                if (daemon.WatchedName(disk, await SbdDaemon.SlotsOn(disk, host, cancel), host) is { } watched)
+                {
+                    slots.Add(new Slot(disk, watched, written));
+                }
+            }
+        }
+
+        return slots;
+    }
+
+    private sealed record Verified(SbdDaemon Daemon, ValueList<Primitive> Devices, bool HasKnownSlots);
+
+    // The names of the slot that the daemon watches on a disk, and of the slot that a device writes to.
+    private sealed record Slot(string Disk, string Watched, string Written);
 }

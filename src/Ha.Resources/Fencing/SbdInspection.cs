@@ -32,15 +32,14 @@ internal static class SbdInspection
             }
 
             findings.AddRange(OfTimeouts(configuration, parameters, disk, watchdog, wait));
-            var slots = Slots(await host.Query("sbd", ["-d", disk, "list"], cancel) ?? "");
+            var slots = await SbdDaemon.SlotsOn(disk, host, cancel);
             findings.AddRange(targets.Select(node => FencingDevices.PlugOf(node, parameters))
                 .Where(name => !slots.ContainsValue(name))
                 .Select(name => new HostFinding(
                     "HA2190", $"{disk} has no slot for {name}, so that node cannot be fenced",
                     $"start sbd on {name}. If that node's host name differs from its node name, map the node name to the host name in the fence device's target-map")));
             var own = FencingDevices.PlugOf(self, parameters);
-            if (daemon?.Slots.GetValueOrDefault(host.Resolve(disk)) is { } number
-                && slots.GetValueOrDefault(number) is { } watched && watched != own)
+            if (daemon?.WatchedName(disk, slots, host) is { } watched && watched != own)
             {
                 findings.Add(new HostFinding(
                     "HA2179", $"the sbd daemon watches the slot of {watched} on {disk}, but the fence device writes to the slot of {own}, so fencing would not reset this node",
@@ -63,7 +62,7 @@ internal static class SbdInspection
         if (daemon?.HasWatchdog(host) is false)
         {
             yield return new HostFinding(
-                "HA2179", "the sbd daemon uses no watchdog, so a host that hangs would count as fenced without being reset",
+                "HA2179", "the sbd daemon uses no watchdog, so a host that hangs would count as fenced without being reset. This node therefore starts no resources",
                 "load a watchdog driver, set SBD_WATCHDOG_DEV=/dev/watchdog, and reboot");
         }
     }
@@ -81,7 +80,8 @@ internal static class SbdInspection
         // The margin covers starting the agent and writing the message.
         var needed = wait + Math.Max(2, wait / 5);
         var power = Number(parameters.GetValueOrDefault("power_timeout")) ?? DefaultPowerTimeoutSeconds;
-        if (power > 0 && power <= wait)
+        var hasOwnTimeouts = BooleanText.IsFalse(parameters.GetValueOrDefault("disable_timeout"));
+        if (hasOwnTimeouts && power > 0 && power <= wait)
         {
             yield return new HostFinding(
                 "HA2191", $"the fence device's power_timeout is {power} s, so the fence agent gives up before the msgwait of {wait} s on {disk} has passed",
@@ -103,10 +103,4 @@ internal static class SbdInspection
 
     private static int? Number(string? text) =>
         int.TryParse(text?.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
-
-    // Reads lines such as "0	n1	clear", and returns the names by slot number.
-    private static Dictionary<string, string> Slots(string list) => list.Split('\n')
-        .Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
-        .Where(words => words.Length >= 3).DistinctBy(words => words[0])
-        .ToDictionary(words => words[0], words => words[1], StringComparer.Ordinal);
 }

@@ -95,9 +95,26 @@ public sealed class RealSystemdTests
         await Ask("kill", "-s", "KILL", "stubborn");
         Assert.Equal("0", await Run(agent, "stubborn", "stop"));
 
+        await ProcessesOutliveTheirUnit(agent);
         await SystemdExecutesItselfAnew(agent);
         await OurOwnUnitStartsWhileAnotherIsStopping(agent);
         await OurOwnUnitStops(agent);
+    }
+
+    private static async Task ProcessesOutliveTheirUnit(SystemdAgent agent)
+    {
+        Assert.Equal(TimeSpan.FromSeconds(1), (await agent.TimeoutsOf("abandoned", s_long, default)).Stop);
+        Assert.Equal("0", await Run(agent, "abandoned", "start"));
+        await Ask("stop", "abandoned");
+        await Ask("daemon-reload");
+        Assert.Equal("1", await Run(agent, "abandoned", "monitor"));
+        Assert.Equal(OperationStatus.Timeout, (await Call(agent, "abandoned", "stop", TimeSpan.FromSeconds(1))).Status);
+        await Ask("kill", "-s", "KILL", "abandoned");
+        Assert.Equal("0 7", await Run(agent, "abandoned", "stop monitor"));
+
+        Assert.Equal("0", await Run(agent, "parent", "start"));
+        await Ask("stop", "parent");
+        Assert.Equal("1 0 7", await Run(agent, "parent", "monitor stop monitor"));
     }
 
     private static async Task SystemdExecutesItselfAnew(SystemdAgent agent)

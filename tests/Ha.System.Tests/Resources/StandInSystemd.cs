@@ -22,6 +22,11 @@ internal sealed class StandInUnit
 
     public uint MainProcess { get; set; }
 
+    /// <summary>The processes in the unit's cgroup.</summary>
+    public uint[] Processes { get; set; } = [];
+
+    public ulong StopTimeoutSeconds { get; set; } = 90;
+
     public bool ConditionHeld { get; set; } = true;
 
     public uint Job { get; set; }
@@ -286,6 +291,12 @@ internal sealed class StandInSystemd : IAsyncDisposable
                     [new DbusValue.Entry(DbusValue.Of("JobType"), new DbusValue.Variant(DbusValue.Of(JobKind)))]));
             case "GetUnit":
                 return Reply(call, DbusValue.PathOf(PathOf(first)));
+            case "GetUnitProcesses":
+                return Reply(call, new DbusValue.Array("(sus)", Units[first].Processes
+                    .Select(id => (DbusValue)new DbusValue.Structure([DbusValue.Of("/"), DbusValue.Of(id), DbusValue.Of("web")]))
+                    .ToValueList()));
+            case "KillUnit":
+                return Reply(call);
             case "GetAll":
                 return Reply(call, Properties(Units[UnitOf(call.Path)], first));
             case "StartUnit" or "StopUnit" or "RestartUnit" or "ReloadUnit" or "StartTransientUnit":
@@ -315,6 +326,7 @@ internal sealed class StandInSystemd : IAsyncDisposable
             :
             [
                 ("Result", DbusValue.Of(unit.Result)), ("MainPID", DbusValue.Of(unit.MainProcess)),
+                ("TimeoutStopUSec", new DbusValue.Number('t', unit.StopTimeoutSeconds * 1_000_000)),
                 ("Type", DbusValue.Of(unit.Oneshot is null ? "simple" : "oneshot")),
                 ("RemainAfterExit", DbusValue.Of(unit.Oneshot is not null)),
                 ("ExecStart", new DbusValue.Array("(s)",

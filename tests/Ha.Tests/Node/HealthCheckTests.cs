@@ -1,3 +1,6 @@
+using Ha.Actors.Replication;
+using Ha.Api.Views;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Health;
 
@@ -20,10 +23,40 @@ public sealed class HealthCheckTests
     {
         var cib = CibWith(operations.Split(' '));
         string[] paths = ["/active/db", "/primary", "/promoted/db", "/unpromoted/db-clone", "/replica"];
-        Assert.Equal(expected, string.Join(' ', paths.Where(path => HealthChecks.StatusOf(cib, "n1", true, path) == 200)));
-        Assert.All(paths, path => Assert.Equal(503, HealthChecks.StatusOf(cib, "n1", isActive: false, path)));
-        Assert.All(["/", "/active/other", "/primary/db/more"], path => Assert.Equal(404, HealthChecks.StatusOf(cib, "n1", true, path)));
+        var serving = paths.Where(path => HealthChecks.StatusOf(Active(cib), LocalFacts.None, path) == 200);
+        Assert.Equal(expected, string.Join(' ', serving));
+        Assert.All(paths, path => Assert.Equal(503, HealthChecks.StatusOf(Alone(cib), LocalFacts.None, path)));
+        Assert.All(["/", "/active/other", "/primary/db/more"], path => Assert.Equal(404, HealthChecks.StatusOf(Active(cib), LocalFacts.None, path)));
     }
+
+    [Fact]
+    public void A_node_without_quorum_reports_a_role_until_it_gives_it_up()
+    {
+        var cib = CibWith(["start=0", "promote=0"]);
+        var kept = new LocalFacts { WasActive = true };
+        var failure = new CibChange.RecordResult(
+            "n1", "db", new AgentName("ha", null, "redis"), new HistoryEntry { Id = "", Operation = "monitor" },
+            new OperationFailure(false), 0);
+        Assert.Equal(200, HealthChecks.StatusOf(Alone(cib), kept, "/primary"));
+        Assert.Equal(200, HealthChecks.StatusOf(Alone(cib), kept with { StopsBegun = ["other"] }, "/primary"));
+        Assert.Equal(503, HealthChecks.StatusOf(Alone(cib), kept with { StopsBegun = ["db"] }, "/primary"));
+        Assert.Equal(503, HealthChecks.StatusOf(Alone(cib), kept with { Results = [failure] }, "/primary"));
+    }
+
+    [Fact]
+    public void Without_fencing_a_node_that_is_cut_off_reports_no_role()
+    {
+        var configuration = ClusterFileReader.ReadText(
+            "cluster { name = t, properties.fencing-enabled = false }\nnodes { n1.id = 1, n2.id = 2 }").Configuration!;
+        var cib = CibWith(["start=0"]);
+        cib = cib with { Configuration = configuration with { Resources = cib.Configuration.Resources } };
+        Assert.Equal(503, HealthChecks.StatusOf(Alone(cib), new LocalFacts { WasActive = true }, "/active/db"));
+    }
+
+    private static ReplicaView Active(Cib cib) => new("n1", cib, new EpochState.Active(1, ["n1"], "n1"), 9, ["n1"]);
+
+    private static ReplicaView Alone(Cib cib) =>
+        new("n1", cib, new EpochState.Inactive("No quorum.", true, TimeSpan.Zero), 9, ["n1"]) { Hosts = ["n1"] };
 
     private static Cib CibWith(string[] words)
     {

@@ -410,7 +410,8 @@ public sealed class TruthfulStatusTests : IDisposable
         ClusterFileReader.Read([("cluster.conf", Encoding.UTF8.GetBytes(text))]).Configuration!;
 
     private static string IntervalsOf(Configuration configuration) => string.Join(' ', configuration.Resources
-        .SelectMany(ResourceTree.PrimitivesOutsideBundles).SelectMany(primitive => primitive.Operations)
+        .SelectMany(ResourceTree.PrimitivesOutsideBundles).Where(primitive => !primitive.IsFencingDevice)
+        .SelectMany(primitive => primitive.Operations)
         .Select(operation => operation.Interval.TotalSeconds).Where(seconds => seconds > 0));
 
     private static CibChange.RecordResult Result(string operation, long at) => new(

@@ -48,7 +48,8 @@ public sealed class SbdTests
 
     [Theory]
     [InlineData(10, 15, "", "less than twice the watchdog timeout")]
-    [InlineData(15, 30, "", "power_timeout is 30 s")]
+    [InlineData(15, 30, "", null)]
+    [InlineData(15, 30, "fencing.sbd.params.disable_timeout = false", "power_timeout is 30 s")]
     [InlineData(30, 60, "fencing.sbd.params.power_timeout = 72", "fencing times out after 60 s")]
     [InlineData(30, 60, "fencing.sbd.params.power_timeout = 72\ncluster.properties.fencing-timeout = 72s", null)]
     public async Task The_timeouts_must_cover_msgwait(int watchdog, int wait, string more, string? expected)
@@ -81,15 +82,38 @@ public sealed class SbdTests
     }
 
     [Fact]
-    public void A_lost_disk_is_left_to_sbd_but_a_daemon_that_exits_is_reported()
+    public async Task A_lost_disk_is_left_to_sbd_but_a_daemon_that_exits_is_reported()
     {
         var devices = FencingDevices.SbdDevicesFor(Read(""), "n1");
         var guard = new SbdGuard(new Succeeding(), _host, () => Read(""));
-        Assert.Equal("", guard.Problem(devices));
+        Assert.Equal("", await guard.Problem(devices, "n1", default));
         _host.Files.Remove("/proc/11/comm");
-        Assert.Equal("", guard.Problem(devices));
+        Assert.Equal("", await guard.Problem(devices, "n1", default));
         _host.Files.Remove("/proc/10/comm");
-        Assert.Equal("the sbd daemon is not running", guard.Problem(devices));
+        Assert.Equal("the sbd daemon is not running", await guard.Problem(devices, "n1", default));
+    }
+
+    [Fact]
+    public async Task A_daemon_without_a_watchdog_is_reported()
+    {
+        _host.Links.Remove("/proc/10/fd/3");
+        var guard = new SbdGuard(new Succeeding(), _host, () => Read(""));
+        Assert.Equal(
+            "the sbd daemon uses no watchdog",
+            await guard.Problem(FencingDevices.SbdDevicesFor(Read(""), "n1"), "n1", default));
+    }
+
+    [Fact]
+    public async Task A_wrong_slot_is_reported_once_the_disk_can_be_read_and_until_it_is_mapped()
+    {
+        var guard = new SbdGuard(new Succeeding(), _host, () => Read(""));
+        Task<string> Problem(string more) =>
+            guard.Problem(FencingDevices.SbdDevicesFor(Read(more), "n1"), "n1", default);
+        _host.Outputs.Remove($"sbd -d {Disk} list");
+        Assert.Equal("", await Problem(""));
+        _host.Outputs[$"sbd -d {Disk} list"] = "0 host1 clear\n1 n1 clear";
+        Assert.Equal($"the sbd daemon watches the slot of host1 instead of n1 on the disk {Disk}", await Problem(""));
+        Assert.Equal("", await Problem("fencing.sbd.target-map { n1 = host1, n2 = n2 }"));
     }
 
     private static void AssertOnly(string? expected, List<string> findings)

@@ -71,11 +71,7 @@ internal static class RecipeFile
     public static string Unit(string id, string? unit, RecipeDraft draft) => $$"""
           {{id}} {
             agent = {{draft.Value(unit is null ? null : $"systemd:{unit}", "\"systemd:UNIT\", where UNIT is the service's systemd unit", "--unit UNIT")}}
-            op {
-              start { timeout = 100s }    # Longer than systemd's own default of 90s.
-              stop { timeout = 100s }     # If a stop fails or times out, the node is fenced.
-              monitor { interval = 10s }
-            }
+            op.monitor { interval = 10s }    # Start and stop take their timeouts from the unit.
           }
         """;
 

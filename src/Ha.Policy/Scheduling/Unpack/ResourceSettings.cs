@@ -8,6 +8,9 @@ namespace Ha.Policy.Scheduling.Unpack;
 /// options".</summary>
 internal static class ResourceSettings
 {
+    // Each node tries once in this time. That is rare enough for a BMC that locks an account after failed logins.
+    private const long DeviceRetrySeconds = 300;
+
     private static readonly string[] s_agentsWithInstances = ["ocf", "ha", "stonith"];
 
     /// <summary>Collects a resource's meta attributes. In order of precedence they come from the XML attributes of its
@@ -59,6 +62,11 @@ internal static class ResourceSettings
         resource.IsHealthIgnored = BooleanText.Parse(meta.GetValueOrDefault("allow-unhealthy-nodes"), false);
         resource.IsFencingDevice = resource.Agent?.IsFencing ?? false;
         run.HasFencingDevice |= resource.IsFencingDevice;
+        if (IsUnmonitoredDevice(run, resource) && !meta.ContainsKey("failure-timeout"))
+        {
+            resource.FailureTimeout = DeviceRetrySeconds;
+        }
+
         ReadUniqueness(resource);
         ReadRequirement(run, resource);
         ReadConnection(run, resource);
@@ -70,6 +78,12 @@ internal static class ResourceSettings
 
         ReadUtilization(run, resource);
     }
+
+    // A device whose start has failed on every node is tried again, so that the status clears when it answers. Once it
+    // runs, the bans stay: a host often cannot reach its own BMC.
+    private static bool IsUnmonitoredDevice(PolicyRun run, PolicyResource resource) =>
+        run.IsLive && resource.IsFencingDevice && !run.Cib.Status.Nodes.Any(state =>
+            state.HistoryOf(resource.Source.Id) is { } history && ActivityChecks.Of(history) == Activity.Started);
 
     /// <summary>Returns the role that target-role limits a resource to; null if it sets no limit.</summary>
     public static Role? TargetRole(PolicyResource resource)

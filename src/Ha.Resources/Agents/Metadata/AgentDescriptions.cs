@@ -88,8 +88,10 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
         {
             { Status: OperationStatus.Done, ExitCode: 0 } =>
                 new AgentDescription.Known(
-                    new AgentMetadata { Agent = agent },
-                    await units.Advice(agent.Type, timeout, cancel)),
+                    new AgentMetadata { Agent = agent }, await units.Advice(agent.Type, timeout, cancel))
+                {
+                    UnitTimeouts = await units.TimeoutsOf(agent.Type, timeout, cancel),
+                },
             { Status: OperationStatus.NotInstalled } => new AgentDescription.Absent(result.ExitReason),
             _ => new AgentDescription.Unreadable(result.ExitReason),
         };
@@ -130,7 +132,11 @@ public abstract record AgentDescription
 
     /// <summary>The metadata was read successfully.</summary>
     /// <param name="Warnings">Problems with the agent on this host, one sentence each.</param>
-    public sealed record Known(AgentMetadata Metadata, ValueList<string> Warnings = default) : AgentDescription;
+    public sealed record Known(AgentMetadata Metadata, ValueList<string> Warnings = default) : AgentDescription
+    {
+        /// <summary>The timeouts of a systemd unit; none for any other agent.</summary>
+        public UnitTimeouts UnitTimeouts { get; init; } = UnitTimeouts.None;
+    }
 
     /// <summary>The agent is not installed on this host.</summary>
     public sealed record Absent(string Reason) : AgentDescription;

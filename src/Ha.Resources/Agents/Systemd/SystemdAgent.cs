@@ -25,6 +25,10 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
     /// effects. By default all resources count as unmanaged.</summary>
     public Func<string, bool> IsUnmanaged { get; init; } = _ => true;
 
+    /// <summary>Returns true if the configuration sets a timeout for a resource (first argument) and an action. If it
+    /// does not, the operation gets at least as much time as systemd gives the unit.</summary>
+    public Func<string, string, bool> HasConfiguredTimeout { get; init; } = (_, _) => true;
+
     /// <summary>Called with a resource's ID when its unit changes state unexpectedly, so that a monitor runs
     /// immediately. It must not block.</summary>
     public Action<string> OnUnitChanged
@@ -50,7 +54,18 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         }
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(request.Timeout);
+        var timeout = request.Timeout;
+        limit.CancelAfter(timeout);
+        var unconfigured = JobsAwaitedBy(request).Where(job => !HasConfiguredTimeout(request.ResourceId, job)).ToList();
+        void Extend(UnitTimeouts ofUnit)
+        {
+            if (unconfigured.Max(ofUnit.NeededFor) is var needed && needed > timeout)
+            {
+                timeout = needed;
+                limit.CancelAfter(needed);
+            }
+        }
+
         var keepStopped = request is { Action: OperationName.Monitor, Interval.Ticks: 0 } && !IsUnmanaged(
             request.ResourceId);
         if (request.Action != OperationName.Monitor)
@@ -62,6 +77,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         {
             AdoptsUnit = request is { Action: OperationName.Monitor, Interval.Ticks: > 0 }
                 && !IsUnmanaged(request.ResourceId),
+            OnTimeouts = unconfigured.Count > 0 ? Extend : null,
         };
         var answer = await RunWithRetry(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
@@ -78,7 +94,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
                 new AgentResult(OperationStatus.Done, late.ExitCode, late.Reason, took),
             null => new AgentResult(
                 OperationStatus.Timeout, 1,
-                SafeText.Of($"{request.Action} timed out after {request.Timeout.TotalSeconds:0.###} s; {run.Situation}"),
+                SafeText.Of($"{request.Action} timed out after {timeout.TotalSeconds:0.###} s; {run.Situation}"),
                 took),
             { ExitCode: OcfExit.NotInstalled } => new AgentResult(
                 OperationStatus.NotInstalled, OcfExit.NotInstalled, answer.Reason, took),
@@ -125,8 +141,29 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         }
     }
 
+    /// <summary>Returns how long systemd lets a unit start and stop.</summary>
+    /// <param name="type">The unit's name as it appears after "systemd:" in the configuration.</param>
+    public async Task<UnitTimeouts> TimeoutsOf(string type, TimeSpan timeout, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(timeout);
+        return UnitNames.Normalize(type) is { } named
+            && await _bus.Connect(limit.Token) is { Connection: { } connection }
+            && await UnitLookup.Find(_bus, connection, named, limit.Token)
+                is UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }
+            ? await _bus.ReadTimeouts(connection, name, path, limit.Token) : UnitTimeouts.None;
+    }
+
     /// <summary>Closes the connection to systemd.</summary>
     public void Dispose() => _bus.Dispose();
+
+    // A probe waits for a start or stop that an earlier daemon has left running.
+    private static string[] JobsAwaitedBy(AgentRequest request) => request switch
+    {
+        { Action: OperationName.Start or OperationName.Stop } => [request.Action],
+        { Action: OperationName.Monitor, Interval.Ticks: 0 } => [OperationName.Start, OperationName.Stop],
+        _ => [],
+    };
 
     // Retries on new connections until the operation has a result or times out.
     private static async Task<UnitStep.Answer?> RunWithRetry(UnitRun run, CancellationToken limit)

@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux.Dbus;
+using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents.Systemd;
 
@@ -132,6 +133,48 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
                 return new UnitReply<UnitState>.Lost("systemd did not respond");
         }
     }
+
+    /// <summary>Reads a unit's state, with the <see cref="UnitState.Leftovers"/> of a unit that is down.</summary>
+    public async Task<UnitReply<UnitState>> ReadWithLeftovers(
+        DbusConnection connection, string unit, string path, CancellationToken cancel)
+    {
+        var read = await Read(connection, unit, path, cancel);
+        if (read is not UnitReply<UnitState>.Answered { Value: { Active: "inactive" or "failed" } state })
+        {
+            return read;
+        }
+
+        var reply = await connection.Call(
+            Name, ManagerPath, ManagerInterface, "GetUnitProcesses", [DbusValue.Of(unit)], cancel);
+        return reply switch
+        {
+            DbusReply.Answered { Body: [DbusValue.Array { Items.IsEmpty: true }] } => read,
+
+            // The unit may have been started between the two calls, so its state is read again.
+            DbusReply.Answered { Body: [DbusValue.Array processes] } =>
+                WithLeftovers(await Read(connection, state.Name, path, cancel), processes),
+
+            // systemd unloads a unit only once its cgroup is empty.
+            DbusReply.Refused { Name: Name + ".NoSuchUnit" } => read,
+            DbusReply.Refused refused => new UnitReply<UnitState>.Refused(refused.Name, refused.Text),
+            DbusReply.Lost lost => new UnitReply<UnitState>.Lost(lost.Reason),
+            _ => new UnitReply<UnitState>.Refused("", "systemd sent an invalid reply"),
+        };
+    }
+
+    /// <summary>Sends SIGTERM to all processes in a unit's cgroup. Errors are ignored, because the caller waits for
+    /// the processes to exit.</summary>
+    public Task Terminate(DbusConnection connection, string unit, CancellationToken cancel) => connection.Call(
+        Name, ManagerPath, ManagerInterface, "KillUnit",
+        [DbusValue.Of(unit), DbusValue.Of("all"), new DbusValue.Number('i', NativeProcess.Terminate)], cancel);
+
+    /// <summary>Returns how long systemd lets a unit start and stop. Both are null if the query fails.</summary>
+    public async Task<UnitTimeouts> ReadTimeouts(
+        DbusConnection connection, string unit, string path, CancellationToken cancel) =>
+        UnitNames.InterfaceOf(unit) is { Length: > 0 } type
+        && await GetAllProperties(connection, path, type, cancel)
+            is UnitReply<Dictionary<string, DbusValue>>.Answered all
+            ? UnitTimeouts.Of(all.Value) : UnitTimeouts.None;
 
     /// <summary>Returns systemd's unit search path in order of precedence, or an empty list if the query
     /// fails.</summary>
@@ -328,6 +371,17 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
             }
             : state;
     }
+
+    // Each process is a structure of its cgroup, its ID and its command line.
+    private static UnitReply<UnitState> WithLeftovers(UnitReply<UnitState> read, DbusValue.Array processes) =>
+        read is UnitReply<UnitState>.Answered { Value: { Active: "inactive" or "failed" } state }
+            ? new UnitReply<UnitState>.Answered(state with
+            {
+                Leftovers = processes.Items.OfType<DbusValue.Structure>()
+                    .SelectMany(process => process.Fields.OfType<DbusValue.Number>())
+                    .Select(id => (uint)id.Bits).ToValueList(),
+            })
+            : read;
 
     private static UnitState StateOf(string unit, Dictionary<string, DbusValue> all) => new()
     {

@@ -35,13 +35,18 @@ internal abstract record UnitStep
     /// <param name="Method">StartUnit, StopUnit, RestartUnit or ReloadUnit.</param>
     public sealed record Submit(string Method) : UnitStep;
 
+    /// <summary>The unit is down, but its cgroup is not empty. Wait for those processes to exit.</summary>
+    /// <param name="NeedsSignal">True if systemd may not have sent them SIGTERM, as with KillMode=process.</param>
+    public sealed record AwaitLeftovers(bool NeedsSignal) : UnitStep;
+
     /// <summary>The operation is still in progress. Reread the unit's state at the next signal.</summary>
     public sealed record Wait : UnitStep;
 }
 
 /// <summary>Pure logic that maps a systemd unit's state to the next step of a resource operation. A unit in a
 /// transitional state (activating, deactivating, reloading) counts as neither running nor stopped, and the operation
-/// waits for it. Sources: org.freedesktop.systemd1(5); OCF exit codes.</summary>
+/// waits for it. A unit is stopped only if its cgroup is empty, because systemd can give up on a process and leave it
+/// running. Sources: org.freedesktop.systemd1(5); OCF exit codes.</summary>
 internal static class UnitMachine
 {
     private static readonly UnitStep s_wait = new UnitStep.Wait();
@@ -69,7 +74,12 @@ internal static class UnitMachine
         $"{unit.Name} is {unit.Active}"
         + (unit.Sub.Length > 0 && unit.Sub != unit.Active ? $" ({unit.Sub})" : "")
         + (unit.Result.Length > 0 && unit.Result != "success" ? $", result {unit.Result}" : "")
-        + (unit.MainProcess != 0 ? $", main process {unit.MainProcess}" : "");
+        + (unit.MainProcess != 0 ? $", main process {unit.MainProcess}" : "")
+        + (unit.Leftovers.IsEmpty ? "" : $", but {LeftoversOf(unit)}");
+
+    private static string LeftoversOf(UnitState unit) => unit.Leftovers is [var only]
+        ? $"its process {only} is still running"
+        : $"{unit.Leftovers.Count} of its processes are still running, such as {unit.Leftovers[0]}";
 
     // Kept short, because 'ha why' repeats it for each node. The service's own error is in the journal.
     private static string FailureOf(UnitState unit, string jobResult = "done")
@@ -90,6 +100,8 @@ internal static class UnitMachine
             OcfExit.Failed, $"{unit.Name} exited, and systemd is restarting it; see 'journalctl -u {unit.Name}'"),
         "activating" or "deactivating" or "reloading" or "refreshing" => s_wait,
         "inactive" or "failed" when unit.HasJob => s_wait,
+        "inactive" or "failed" when !unit.Leftovers.IsEmpty =>
+            new UnitStep.Answer(OcfExit.Failed, $"{Show(unit)}; see 'systemctl status {unit.Name}'"),
         "inactive" => CheckInstalled(unit) ?? new UnitStep.Answer(OcfExit.NotRunning, ""),
         "failed" => new UnitStep.Answer(OcfExit.NotRunning, FailureOf(unit)),
         _ => new UnitStep.Answer(OcfExit.Failed, Show(unit)),
@@ -139,14 +151,19 @@ internal static class UnitMachine
         // A start job from elsewhere, such as a timer's, replaces the stop job.
         (_, UnitProgress.Ended { Result: "canceled" }) => new UnitStep.Submit("StopUnit"),
         ("inactive" or "failed", UnitProgress.Ended) when unit.HasJob => new UnitStep.Submit("StopUnit"),
-        ("inactive" or "failed", UnitProgress.Ended) => new UnitStep.Answer(OcfExit.Ok, ""),
-        ("inactive" or "failed", UnitProgress.NotSubmitted) when !unit.HasJob => new UnitStep.Answer(OcfExit.Ok, ""),
+        ("inactive" or "failed", UnitProgress.Ended) => AfterStop(unit),
+        ("inactive" or "failed", UnitProgress.NotSubmitted) when !unit.HasJob => AfterStop(unit),
         (_, UnitProgress.NotSubmitted) => new UnitStep.Submit("StopUnit"),
         (_, UnitProgress.Submitted) or ("deactivating", _) => s_wait,
         ("activating", UnitProgress.Ended { Result: "done" }) => new UnitStep.Submit("StopUnit"),
         (_, UnitProgress.Ended ended) => new UnitStep.Answer(OcfExit.Failed, FailureOf(unit, ended.Result)),
         _ => s_wait,
     };
+
+    // After a timeout, the processes are already shutting down, and some treat a second SIGTERM as an order to abort.
+    private static UnitStep AfterStop(UnitState unit) => unit.Leftovers.IsEmpty
+        ? new UnitStep.Answer(OcfExit.Ok, "")
+        : new UnitStep.AwaitLeftovers(NeedsSignal: unit.Result != "timeout");
 
     private static UnitStep.Answer? CheckInstalled(UnitState unit) => unit.Load switch
     {

@@ -14,17 +14,24 @@ namespace Ha.Resources.Agents.Systemd;
 internal sealed class UnitRun(
     SystemdBus bus, string runDirectory, string action, string named, bool keepStopped, CancellationToken limit)
 {
+    // systemd sends no signal when a process of a stopped unit exits.
+    private static readonly TimeSpan s_leftoverInterval = TimeSpan.FromMilliseconds(100);
+
     // The configured name at first, and the unit's primary name once that has been resolved.
     private string _unit = named;
     private string _note = "";
     private string _error = "systemd did not respond";
     private UnitState? _last;
     private bool _ignoresOrdering;
+    private bool _hasSignaledLeftovers;
     private int _jobs;
 
     /// <summary>True to add the drop-in to a unit that is active without it, because the cluster did not start
     /// it.</summary>
     public bool AdoptsUnit { get; init; }
+
+    /// <summary>Called with the unit's own timeouts before the first job; null if they are not needed.</summary>
+    public Action<UnitTimeouts>? OnTimeouts { get; init; }
 
     /// <summary>The unit's D-Bus object path; empty until it has been resolved.</summary>
     public string Path { get; private set; } = "";
@@ -60,6 +67,7 @@ internal sealed class UnitRun(
                 }
 
                 Path = path;
+                OnTimeouts?.Invoke(await bus.ReadTimeouts(connection, _unit, path, limit));
                 using (var watch = SystemdBus.Watch(connection, _unit, path))
                 {
                     var answer = await Loop(connection, path, watch, pollInterval, maxJobs);
@@ -126,7 +134,7 @@ internal sealed class UnitRun(
         while (!limit.IsCancellationRequested && connection.DisconnectReason.Length == 0)
         {
             progress = AfterSignals(watch, progress);
-            switch (await bus.Read(connection, _unit, path, limit))
+            switch (await Read(connection, path))
             {
                 case UnitReply<UnitState>.Answered answered:
                     _last = answered.Value;
@@ -166,6 +174,9 @@ internal sealed class UnitRun(
 
                     progress = asked;
                     break;
+                case UnitStep.AwaitLeftovers leftovers:
+                    await AwaitLeftovers(connection, watch, leftovers);
+                    break;
                 default:
                     await watch.Wait(pollInterval, limit);
                     progress = await AfterWait(connection, progress);
@@ -174,6 +185,23 @@ internal sealed class UnitRun(
         }
 
         return null;
+    }
+
+    private Task<UnitReply<UnitState>> Read(DbusConnection connection, string path) =>
+        action is OperationName.Stop or OperationName.Monitor or "status"
+            ? bus.ReadWithLeftovers(connection, _unit, path, limit)
+            : bus.Read(connection, _unit, path, limit);
+
+    // SIGKILL is never sent: a unit that leaves processes behind has asked systemd not to kill them.
+    private async Task AwaitLeftovers(DbusConnection connection, DbusWatch watch, UnitStep.AwaitLeftovers leftovers)
+    {
+        if (leftovers.NeedsSignal && !_hasSignaledLeftovers)
+        {
+            _hasSignaledLeftovers = true;
+            await bus.Terminate(connection, _unit, limit);
+        }
+
+        await watch.Wait(s_leftoverInterval, limit);
     }
 
     // Resubmits a pending stop job if ha.service has begun to stop in the meantime. The job would otherwise wait for

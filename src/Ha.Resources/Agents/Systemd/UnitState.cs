@@ -36,6 +36,10 @@ internal sealed record UnitState
     /// <summary>The MainPID; 0 if there is none or it is unknown.</summary>
     public uint MainProcess { get; init; }
 
+    /// <summary>The processes that remain in the cgroup of an inactive or failed unit. Read only for a stop or a
+    /// monitor.</summary>
+    public ValueList<uint> Leftovers { get; init; }
+
     /// <summary>The socket, timer and path units that activate this unit (TriggeredBy).</summary>
     public ValueList<string> Triggers { get; init; }
 
