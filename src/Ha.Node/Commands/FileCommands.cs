@@ -76,6 +76,12 @@ internal static class FileCommands
                     read, AgentInspection.SettingsIn(NodeFile.DefaultPath), checksHost: true, cancel);
             }
 
+            if (read is { HasErrors: false, Configuration: { } configuration } && !call.Json)
+            {
+                var isEmbedded = AgentInspection.SettingsIn(NodeFile.DefaultPath).IsEmbedded;
+                FencingAdvice.Of(configuration, isEmbedded).ToList().ForEach(advice => call.Note($"Advice: {advice}"));
+            }
+
             Report(call, path, read, always: true);
             return read.HasErrors || (parsed.GetValue(strict) && read.Diagnostics.Count > 0)
                 ? ExitCode.BadConfiguration

@@ -68,6 +68,17 @@ public sealed class InitCommandTests : IAsyncLifetime
         Assert.True(check.Code == 0, check.Error);
     }
 
+    [Theory]
+    [InlineData("--fence fence_pdu", true)]
+    [InlineData("--fence none", false)]
+    public async Task Two_nodes_that_fence_each_other_are_advised_to_add_a_witness(string options, bool isAdvised)
+    {
+        var (_, output, _) = await Init($"haproxy --address fd00::100 {options}");
+        Assert.Equal(isAdvised, output.Contains("--witness", StringComparison.Ordinal));
+        var check = await CommandLine.Run(_node, "check", Target, "--no-agents");
+        Assert.Equal(isAdvised, check.Error.Contains("Advice: Add a third host as a witness", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task DRBD_is_limited_to_two_nodes_of_a_larger_cluster()
     {

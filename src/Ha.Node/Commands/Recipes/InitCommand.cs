@@ -229,6 +229,11 @@ internal sealed class InitCommand
             ? "To test a switchover, move the resource named 'storage' with 'ha move storage --yes --wait', and check that the file system is mounted on the other node."
             : $"Run 'ha test failover {test}' to measure the outage of a failover. "
                 + $"While it runs, power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}, or put that node in standby with 'ha node drain'.");
+        if (request.Fence != "none" && request.Nodes.Count + request.Witnesses == 2)
+        {
+            draft.Steps.Add(FencingAdvice.ForTwoNodes);
+        }
+
         string? old = null;
         if (!isDryRun)
         {
