@@ -47,7 +47,8 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// would feed the watchdog and break its predecessor's promise.</para>
 /// <para>With a promise, an active node counts as running resources even if it runs none yet, because the executor may
 /// be about to start one.</para>
-/// <para>With a promise, a node that is the target of a pending fencing request stops feeding the watchdog.</para>
+/// <para>With a promise, a node that is the target of a pending fencing request stops feeding the watchdog, once the
+/// fence devices have had their time. Otherwise a slow device would reset it a second time.</para>
 /// <para>A promise is made only while heartbeats are acknowledged in time, and is withdrawn otherwise. Peers that run
 /// an older release do not acknowledge heartbeats, and the node would reset although it is healthy.</para>
 /// <para>The promise is withdrawn in maintenance mode, while it can still be committed. Otherwise stopping the daemons
@@ -80,6 +81,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private bool _isProposing;
     /// <summary>The time since which the watchdog has not been fed; null while it is.</summary>
     private TimeSpan? _starvingSince;
+    /// <summary>The time since which this node's fencing has been pending; null while it is not.</summary>
+    private TimeSpan? _fencingSeenAt;
     private string _whyNot = "";
     private long _requests;
 
@@ -221,10 +224,19 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
     // A request from before the host booted does not count. The host runs nothing, and would otherwise reset after
     // every boot until it had rejoined.
-    private bool IsBeingFenced() => _view?.Cib.Status is { } status
+    private FencingRecord? PendingFencing() => _view?.Cib.Status is { } status
         && (_inherited is not null || (status.Find(_self) is { } state && IsOwn(state)))
-        && status.Fencing.Any(
-            record => record.Target == _self && record is { State: FencingState.Pending, Action: not "on" });
+            ? status.Fencing.FirstOrDefault(
+                record => record.Target == _self && record is { State: FencingState.Pending, Action: not "on" })
+            : null;
+
+    // Waiting is safe, because the others count the promised time only from when this node has left their epoch.
+    private bool IsBeingFenced()
+    {
+        var request = PendingFencing();
+        _fencingSeenAt = request is null ? null : _fencingSeenAt ?? Context.Now;
+        return request is not null && Context.Now - _fencingSeenAt >= WatchdogWait.DeviceTime(_view!.Cib, request);
+    }
 
     // Returns true if the executor keeps the resources running without an epoch on purpose: in maintenance mode, or
     // while a new epoch may still form. A reset would then only cause an outage.

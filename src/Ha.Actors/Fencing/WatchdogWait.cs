@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
@@ -63,6 +64,18 @@ public abstract record WatchdogNext
 public static class WatchdogWait
 {
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the longest time that a request can spend on the devices that come before the
+    /// watchdog.</summary>
+    public static TimeSpan DeviceTime(Cib cib, FencingRecord request)
+    {
+        var levels = FencingDevices.Attempts(cib.Configuration, request.Target)
+            .TakeWhile(level => !level.Any(FencingDevices.IsWatchdog));
+        return levels.SelectMany(level => level).Select(FencingDevices.ParametersOf).Aggregate(
+            TimeSpan.Zero,
+            (sum, parameters) => sum + FencingDevices.DelayOf(parameters, request.Target, share: 1)
+                + FencingDevices.TimeoutOf(request.Action, parameters, cib.Configuration));
+    }
 
     /// <summary>Returns the state of the target's watchdog fencing.</summary>
     /// <param name="view">The committed state on this node.</param>
