@@ -28,15 +28,16 @@ public sealed partial class AvailabilityRun
                 Lose(host, () => Isolate(host));
                 break;
             case 0 or 1:
+                MeasureSlowDevice(host);
                 SplitPair(host);
                 break;
 
-            // corosync delivers nothing while its ring keeps changing. With a long token, that outlasts any watchdog.
+            // A known issue: corosync delivers nothing while its ring keeps changing, which can outlast the watchdogs.
             case 2 when hasMajority && (Cluster.Knobs.IsEmbedded || Cluster.WatchdogTimeout is null
                 || _timings.Detection.TotalSeconds < 3):
                 return Flap(host);
 
-            // Excluding the node takes so long that the healthy nodes' watchdogs can expire.
+            // A known issue: excluding the node takes so long that the healthy nodes' watchdogs can expire.
             case 3 when hasMajority && Cluster.WatchdogTimeout is null && Cluster.Network is EmbeddedNetwork network:
                 return DropLargeMessages(host, network);
             case 4 when hasMajority:
@@ -67,21 +68,46 @@ public sealed partial class AvailabilityRun
         return TimeSpan.Zero;
     }
 
+    private TimeSpan RunIncident(Incident incident, SimulatedHost host)
+    {
+        switch (incident)
+        {
+            case Incident.LinkFlaps:
+                return Flap(host);
+            case Incident.SmallMtu:
+                return DropLargeMessages(host, (EmbeddedNetwork)Cluster.Network);
+            case Incident.ManualFencing:
+                FenceManually(host);
+                break;
+            case Incident.FirstSplit:
+                SplitPair(host);
+                break;
+            case Incident.HostPauses:
+                s_ordinaryPauses.ForEach(length => PauseHost(host, length));
+                break;
+            case Incident.SwitchPauses:
+                s_ordinaryPauses.ForEach(PauseSwitch);
+                break;
+            case Incident.SwitchReboots:
+                PauseSwitch(Timings.Between(_random, 10, 30));
+                break;
+            case Incident.DiskHangs:
+                HangDisk(host);
+                break;
+            case Incident.AllDisksHang:
+                HangAllDisks();
+                break;
+        }
+
+        return TimeSpan.Zero;
+    }
+
     private void RunAdministratorAction(SimulatedHost host)
     {
         switch (_random.Next(4))
         {
-            // A watchdog would reset the host before a slow device does, and the device would then hit it again.
-            case 0 when Cluster.WatchdogTimeout is not { } watchdog || _timings.Fencing < watchdog / 2:
-                Lose(host, () => Commit(new CibChange.RequestFencing(new FencingRecord
-                {
-                    Id = $"manual-{_requests++}",
-                    Target = host.Name,
-                    Action = _action,
-                    Reason = "a test of the fence device",
-                    Origin = "alice",
-                    RequestedAt = host.Seconds,
-                })));
+            case 0:
+                FenceManually(host);
                 break;
             case 1:
                 Commit(new CibChange.SetConfiguration(_configuration, "", null, ""));
@@ -96,6 +122,25 @@ public sealed partial class AvailabilityRun
             default:
                 StopDaemonsInMaintenance(_random.Next(2) == 0 ? [host.Name] : _hosts);
                 break;
+        }
+    }
+
+    private void FenceManually(SimulatedHost host)
+    {
+        var boots = host.Truth.Boots;
+        Lose(host, () => Commit(new CibChange.RequestFencing(new FencingRecord
+        {
+            Id = $"manual-{_requests++}",
+            Target = host.Name,
+            Action = _action,
+            Reason = "a test of the fence device",
+            Origin = "alice",
+            RequestedAt = host.Seconds,
+        })));
+        Recover(TimeSpan.Zero);
+        if (host.Truth.Boots > boots + 1)
+        {
+            Cluster.Violate($"S40: one fencing has reset {host.Name} more than once");
         }
     }
 
@@ -114,15 +159,19 @@ public sealed partial class AvailabilityRun
         Isolate(null);
     }
 
-    // Either node may win the fence race, but only one may be fenced. A slow device must have been used before.
-    private void SplitPair(SimulatedHost host)
+    // A known issue: both nodes are fenced if a slow device has never been used.
+    private void MeasureSlowDevice(SimulatedHost host)
     {
         if (_timings.Fencing >= FenceRaceRules.UnmeasuredDelay - TimeSpan.FromSeconds(1))
         {
             Lose(host, () => Cluster.PowerOff(host.Name));
             Recover(TimeSpan.Zero);
         }
+    }
 
+    // Either node may win the fence race, but only one may be fenced.
+    private void SplitPair(SimulatedHost host)
+    {
         _witness.Allow(_hosts, fencings: 1);
         var boots = Cluster.Hosts.Sum(one => one.Truth.Boots);
         Isolate(host);

@@ -11,8 +11,6 @@ namespace Ha.Simulation;
 /// seed draws the timings from the ranges of real installations.</summary>
 public sealed partial class AvailabilityRun : IDisposable
 {
-    private const int Incidents = 2;
-
     // The time that a failover may take beyond detection and fencing.
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
@@ -28,27 +26,30 @@ public sealed partial class AvailabilityRun : IDisposable
     private int _requests;
 
     /// <summary>Prepares the run of a seed.</summary>
-    public AvailabilityRun(int seed)
+    /// <param name="seed">The seed of all random choices.</param>
+    /// <param name="adjust">Changes the installation that the seed has drawn; null to keep it.</param>
+    public AvailabilityRun(int seed, Func<Installation, Installation>? adjust = null)
     {
         _random = new SeedStreams(seed).Of("availability");
-        _timings = Timings.Draw(_random);
-        _hosts = Scenario.Hosts(_random.Next(4) == 0 ? 4 + _random.Next(4) : 2 + _random.Next(2));
-        _action = _random.Next(3) == 0 ? "off" : "reboot";
+        var drawn = Installation.Draw(_random);
+        var installation = adjust?.Invoke(drawn) ?? drawn;
+        (_timings, _action) = (installation.Timings, installation.FencingAction);
+        _hosts = Scenario.Hosts(installation.Nodes);
         var knobs = new Knobs
         {
-            IsEmbedded = _random.Next(2) == 0,
+            IsEmbedded = installation.IsEmbedded,
             Engine = new EngineFaults
             {
                 DetectionTime = _timings.Detection,
                 IsQuorateAlone = false,
-                ResetsConnections = _random.Next(2) == 0,
+                ResetsConnections = installation.ResetsConnections,
             },
         };
         Cluster = new SimulatedCluster(seed, _hosts, knobs)
         {
             BootTime = (_timings.Boot, _timings.Boot),
             FencingFaults = new FencingFaults { Delay = _timings.Fencing },
-            WatchdogTimeout = _random.Next(3) == 0 ? TimeSpan.FromSeconds(10) : null,
+            WatchdogTimeout = installation.HasWatchdogs ? TimeSpan.FromSeconds(10) : null,
             WaitsForOwnFencing = true,
         };
         _configuration = Configure();
@@ -62,6 +63,8 @@ public sealed partial class AvailabilityRun : IDisposable
     /// <summary>The first invariant violation; empty if there was none.</summary>
     public string Problem => Cluster.World.Violation;
 
+    private bool UsesWatchdogFencing => Cluster.WatchdogTimeout is not null && _hosts.Count > 2;
+
     private TimeSpan FailoverTime => (_timings.Detection * 1.5) + _timings.Fencing + s_slack;
 
     // The time within which every running daemon must have noticed an outage.
@@ -71,23 +74,12 @@ public sealed partial class AvailabilityRun : IDisposable
     private TimeSpan RecoveryTime =>
         (((_timings.Detection * 2) + _timings.Fencing + _timings.Boot) * 3) + TimeSpan.FromSeconds(60);
 
-    /// <summary>Runs the whole simulation.</summary>
-    public AvailabilityRun Run()
-    {
-        using var shared = SharedWork.Begin();
-        _hosts.ToList().ForEach(Cluster.Boot);
-        Expect("L2: no first epoch", RecoveryTime, IsFormed);
-        Commit(new CibChange.SetConfiguration(_configuration, "", null, ""));
-        Recover(TimeSpan.Zero);
-        for (var count = 0; count < Incidents && Problem.Length == 0; count++)
-        {
-            _outages.BeginIncident();
-            Recover(RunIncident(Cluster[_hosts[_random.Next(_hosts.Count)]]));
-            _outages.EndIncident();
-        }
+    /// <summary>Runs the incidents that the seed draws.</summary>
+    public AvailabilityRun Run() => RunEach([RunIncident, RunIncident, RunPause]);
 
-        return this;
-    }
+    /// <summary>Runs the given incidents, even those that the cluster is known to handle badly.</summary>
+    public AvailabilityRun Run(IEnumerable<Incident> incidents) =>
+        RunEach(incidents.Select(incident => (Func<SimulatedHost, TimeSpan>)(host => RunIncident(incident, host))));
 
     /// <summary>Returns the settings, the violation and the last lines of the timeline.</summary>
     public string Explain(int lines = 60) =>
@@ -97,17 +89,33 @@ public sealed partial class AvailabilityRun : IDisposable
     /// <inheritdoc/>
     public void Dispose() => Cluster.Dispose();
 
+    private AvailabilityRun RunEach(IEnumerable<Func<SimulatedHost, TimeSpan>> incidents)
+    {
+        using var shared = SharedWork.Begin();
+        _hosts.ToList().ForEach(Cluster.Boot);
+        Expect("L2: no first epoch", RecoveryTime, IsFormed);
+        Commit(new CibChange.SetConfiguration(_configuration, "", null, ""));
+        Recover(TimeSpan.Zero);
+        foreach (var incident in incidents.TakeWhile(_ => Problem.Length == 0))
+        {
+            _outages.BeginIncident();
+            Recover(incident(Cluster[_hosts[_random.Next(_hosts.Count)]]));
+            _outages.EndIncident();
+        }
+
+        return this;
+    }
+
     // One independent resource per host. None moves back, so every stop on a healthy host is needless.
     private Configuration Configure()
     {
-        var usesWatchdogs = Cluster.WatchdogTimeout is not null && _hosts.Count > 2;
         var scenario = Scenario.Configuration(_random, _hosts.Count);
         var template = scenario.Resources.OfType<Primitive>().First(resource => resource.Id == "queue");
         return scenario with
         {
             Properties = [AttributeSet.Of("options", [
                 new NameValue("fencing-action", _action), new NameValue("fencing-timeout", "120s"),
-                new NameValue(WatchdogPromise.Option, usesWatchdogs ? "20s" : "0")])],
+                new NameValue(WatchdogPromise.Option, UsesWatchdogFencing ? "20s" : "0")])],
             ResourceDefaults = [AttributeSet.Of("defaults", [new NameValue("resource-stickiness", "100")])],
             Resources =
             [

@@ -85,7 +85,12 @@ public sealed class SeedRun : IDisposable
         _hasStore = _configuration.Resources.Any(resource => resource.Id == "store-clone");
         _first = isLong ? Scenario.WithRareMonitors(_configuration) : _configuration;
         var knobs = Knobs.Of(streams.Of("knobs"));
-        knobs = knobs with { IsEmbedded = isEmbedded ?? knobs.IsEmbedded };
+        knobs = knobs with
+        {
+            IsEmbedded = isEmbedded ?? knobs.IsEmbedded,
+            Engine = !isLong && PauseSchedule.HasDefaultDetection(seed)
+                ? knobs.Engine with { DetectionTime = Timings.DefaultDetection } : knobs.Engine,
+        };
         Cluster = new SimulatedCluster(seed, Scenario.Hosts(NodeCount), isLong ? knobs.ForLongRun() : knobs);
         Faults = faults ?? (isLong
             ? LongRunSchedule.Of(streams.Of("life"), NodeCount, duration) : FaultSchedule.Of(seed, streams, NodeCount, _hasStore));

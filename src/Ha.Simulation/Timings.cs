@@ -6,6 +6,9 @@ namespace Ha.Simulation;
 /// <param name="Boot">How long a host takes to boot.</param>
 public sealed record Timings(TimeSpan Detection, TimeSpan Fencing, TimeSpan Boot)
 {
+    /// <summary>The failure detection time of a new cluster.</summary>
+    public static TimeSpan DefaultDetection { get; } = TimeSpan.FromSeconds(8);
+
     /// <summary>Draws the timings from the ranges of real installations.</summary>
     public static Timings Draw(Random random) =>
         new(Between(random, 0.5, 30), Between(random, 0.1, 60), Between(random, 1, 180));

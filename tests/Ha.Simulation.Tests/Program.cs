@@ -75,10 +75,10 @@ internal static class Program
             return 0;
         }
 
-        if (arguments is not ["seeds" or "departures" or "embedded" or "lives", var from, var count, .. var rest])
+        if (arguments is not ["seeds" or "departures" or "pauses" or "embedded" or "lives", var from, var count, .. var rest])
         {
             Console.Error.WriteLine(
-                "usage: seeds|departures|embedded FIRST COUNT, or lives FIRST COUNT HOURS, "
+                "usage: seeds|departures|pauses|embedded FIRST COUNT, or lives FIRST COUNT HOURS, "
                 + "or story SEED LINES [HOURS] [embedded|corosync] [routers]");
             return 64;
         }
@@ -89,6 +89,7 @@ internal static class Program
             arguments[0] switch
             {
                 "departures" => FaultSchedule.IsShutdownSeed,
+                "pauses" => PauseSchedule.IsPauseSeed,
                 "embedded" => seed => Knobs.Of(new SeedStreams(seed).Of("knobs")).IsEmbedded,
                 _ => null,
             });

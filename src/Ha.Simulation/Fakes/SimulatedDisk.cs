@@ -14,7 +14,10 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     private LogMeta? _ofEarlierBoot;
     private int _boot;
     private bool _isOpen;
-    private TaskCompletionSource? _hang;
+
+    // The writes that wait while the disk hangs; null while it does not. Each has its own task, because only the first
+    // continuation of a task runs on the simulation's thread.
+    private List<TaskCompletionSource>? _hung;
 
     /// <summary>The name of the host that owns the disk.</summary>
     public string Host => host;
@@ -72,16 +75,13 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
     }
 
     /// <summary>Makes every write wait until <see cref="EndHang"/>, as on a frozen file system.</summary>
-    public void Hang() => _hang ??= new TaskCompletionSource();
+    public void Hang() => _hung ??= [];
 
     /// <summary>Lets the waiting write continue.</summary>
     public void EndHang()
     {
-        if (_hang is { } ended)
-        {
-            _hang = null;
-            scheduler.After(TimeSpan.Zero, ended.SetResult);
-        }
+        _hung?.ForEach(write => scheduler.After(TimeSpan.Zero, write.SetResult));
+        _hung = null;
     }
 
     /// <summary>Like the production store, ignores a fence basis that was written before this boot.</summary>
@@ -180,7 +180,13 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
 
     /// <inheritdoc/>
     public Task TestWrite(CancellationToken cancel) => Failure.Length > 0
-        ? Task.FromException(new IOException(Failure)) : _hang?.Task ?? Task.CompletedTask;
+        ? Task.FromException(new IOException(Failure)) : WaitWhileHung();
+
+    private Task WaitWhileHung()
+    {
+        _hung?.Add(new TaskCompletionSource());
+        return _hung?[^1].Task ?? Task.CompletedTask;
+    }
 
     private async Task Sync(Action write, LogMeta? meta, Func<ILogStore, Task> mirrored)
     {
@@ -202,7 +208,7 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         };
         _mirrored = mirrored;
         await scheduler.Delay(LongestSync * random.NextDouble());
-        await (_hang?.Task ?? Task.CompletedTask);
+        await WaitWhileHung();
         if (boot == _boot)
         {
             _pendingWrite?.Invoke();

@@ -146,6 +146,12 @@ public enum FaultKind
     /// <summary>The daemon restarts without moving its resources, as during an upgrade. It is down for
     /// <see cref="Fault.Amount"/> milliseconds.</summary>
     Restart,
+
+    /// <summary>All links are silent for <see cref="Fault.Amount"/> milliseconds. The network is then whole.</summary>
+    SwitchPause,
+
+    /// <summary>Writes to a host's disk hang for <see cref="Fault.Amount"/> milliseconds.</summary>
+    DiskHang,
 }
 
 /// <summary>One fault of a run. It carries its own random seed, so removing other faults from the schedule does not

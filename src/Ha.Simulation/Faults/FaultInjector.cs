@@ -13,6 +13,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     ];
 
     private int _requests;
+    private bool _isHealed;
 
     /// <summary>The faults that wait for a cluster event before they fire. The caller must register the returned object
     /// as a witness of the cluster, so that it receives the events.</summary>
@@ -36,12 +37,14 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     {
         cluster.Record("", "all faults end");
         Triggered.Clear();
+        _isHealed = true;
         cluster.FencingFaults = FencingFaults.None;
         foreach (var host in cluster.Hosts.ToList())
         {
             host.AgentFaults = AgentFaults.None;
             host.Disk.Failure = "";
             host.Disk.FailsOnce = false;
+            host.Disk.EndHang();
             host.Disk.LongestSync = TimeSpan.FromMilliseconds(4);
             host.Truth.FalselyStopped.ToList().ForEach(host.Truth.Stop);
             cluster.JumpClock(host.Name, -host.WallClockJump);
@@ -146,6 +149,13 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
             case FaultKind.DiskFull:
                 host.Disk.Failure = "database or disk is full";
                 After(length, () => host.Disk.Failure = "");
+                return true;
+            case FaultKind.DiskHang:
+                host.Disk.Hang();
+                After(length, host.Disk.EndHang);
+                return true;
+            case FaultKind.SwitchPause:
+                PauseSwitch(length);
                 return true;
             case FaultKind.DiskSlow:
                 host.Disk.LongestSync = length;
@@ -311,6 +321,18 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     }
 
     private void Propose(string name, CibChange change) => cluster.Propose(name, $"ask-{_requests++}", change);
+
+    private void PauseSwitch(TimeSpan length)
+    {
+        cluster.Network.Split([.. cluster.Hosts.Select(host => (int)host.Number)]);
+        After(length, () =>
+        {
+            if (!_isHealed)
+            {
+                cluster.Network.Split([.. cluster.Hosts.Select(_ => 0)]);
+            }
+        });
+    }
 
     private void After(TimeSpan length, Action action) => cluster.Scheduler.After(length, action);
 

@@ -69,6 +69,7 @@ public static class FaultSchedule
         var all = seed % 13 is 7 or 9 && hosts > 1 ? RareSchedules.Of(streams.Of("scripts"), hosts, hasStore)
             : IsShutdownSeed(seed) ? ShutdownSchedule.Of(streams.Of("departures"), hosts)
             : Of(streams.Of("faults"), hosts);
+        all = PauseSchedule.IsPauseSeed(seed) ? PauseSchedule.AddTo(all, streams.Of("pauses"), hosts) : all;
         if (seed < FirstBriefSeed)
         {
             return all;
@@ -85,7 +86,7 @@ public static class FaultSchedule
     {
         var kinds = Enum.GetValues<FaultKind>().Where(kind => kind is not (FaultKind.TakeBack
             or FaultKind.AmbushResult or FaultKind.AmbushTurn or FaultKind.AmbushFailure or FaultKind.MonitorsSlow
-            or FaultKind.StopsFail
+            or FaultKind.StopsFail or FaultKind.SwitchPause or FaultKind.DiskHang
             or FaultKind.Leave or FaultKind.Restart)).ToList();
         var share = 15 + random.Next(60);
         var chosen = kinds.Where(_ => random.Next(100) < share).ToList();

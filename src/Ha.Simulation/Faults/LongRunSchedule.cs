@@ -7,8 +7,12 @@ namespace Ha.Simulation.Faults;
 /// eventually repairs what does not recover by itself.</summary>
 public static class LongRunSchedule
 {
+    // Another kind would change the schedule of every seed, including those that once found a bug.
     private static readonly FaultKind[] s_kinds =
-        [.. Enum.GetValues<FaultKind>().Where(kind => !new Fault(default, kind, 1, 1000, 0).IsRepair)];
+    [
+        .. Enum.GetValues<FaultKind>().Except([FaultKind.SwitchPause, FaultKind.DiskHang])
+            .Where(kind => !new Fault(default, kind, 1, 1000, 0).IsRepair),
+    ];
 
     /// <summary>Returns the faults in time order.</summary>
     /// <param name="random">The seed's random stream for this schedule.</param>

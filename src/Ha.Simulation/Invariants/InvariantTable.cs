@@ -30,7 +30,7 @@ public static class InvariantTable
         ("S19", "the state that is read from disk equals the state that was written", nameof(LogWitness)),
         ("S20", "the scheduler returns the same plan for the same input", nameof(LogWitness)),
         ("S21", "a node that boots alone starts nothing until it has formed an epoch with enough votes", nameof(PlacementWitness)),
-        ("S22", "all invariants hold under clock jumps and process pauses", "FaultKind.ClockJump, ProgramPause and HostPause"),
+        ("S22", "all invariants hold under clock jumps, pauses and hung disks", "FaultKind.ClockJump, ProgramPause, HostPause, SwitchPause and DiskHang"),
         ("S23", "a rejected change has no effect", nameof(LogWitness)),
         ("S24", "no secret appears in the log", nameof(SimulatedCluster)),
         ("S25", "a fenced virtual router's address is never on two hosts, and a free one's ends up on exactly one", "SimulatedRouters, SeedRun"),
