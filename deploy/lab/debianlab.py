@@ -53,7 +53,7 @@ class DebianLab(Lab):
         for host in self.hosts:
             self.on(host, "rm", "-rf", "/etc/corosync")
             self.run("install", host[1:])
-        said = self.on("d1", "ha", "cluster", "make", *(f"{host}={NETWORK}{host[1:]}" for host in self.hosts))
+        said = self.on("d1", "ha", "cluster", "make", "--lost-after", "1s", *(f"{host}={NETWORK}{host[1:]}" for host in self.hosts))
         for host, token in zip(self.hosts[1:], re.findall(r"ha cluster join (\S+)", said)):
             self.on(host, "ha", "cluster", "join", token)
         wait("all hosts together", lambda: all((self.status(host) or {}).get("nodesOnline") == len(self.hosts) for host in self.hosts))
