@@ -120,13 +120,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
         (_alerts, _localEvents, _stateTimes) = CreateReporting();
         _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, AlertTotals);
-        _systemd = new SystemdAgent(settings.RunDirectory)
-        {
-            IsUnmanaged = resource => MaintenanceRules.IsUnmanaged(View.Cib, resource, settings.Name),
-            HasConfiguredTimeout = (resource, action) =>
-                DefaultTimeouts.Configured(View.Cib.Configuration, resource, action) is not null,
-            OnUnitChanged = MonitorNow,
-        };
+        _systemd = CreateSystemdAgent(settings);
         _cgroups = CreateCgroups(settings);
         _commitListeners = CreateCommitListeners();
         _clients = new ConnectionTracker(
@@ -274,6 +268,14 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _clients.Dispose();
         CloseStore();
     }
+
+    private SystemdAgent CreateSystemdAgent(NodeSettings settings) => new(settings.RunDirectory)
+    {
+        IsUnmanaged = resource => MaintenanceRules.IsUnmanaged(View.Cib, resource, settings.Name),
+        HasConfiguredTimeout = (resource, action) =>
+            DefaultTimeouts.Configured(View.Cib.Configuration, resource, action) is not null,
+        OnUnitChanged = MonitorNow,
+    };
 
     private NodePorts PortsOf(
         ReplicaConfig config, IResourceAgents agents, FenceAgents fenceAgents, StartRecord started)
