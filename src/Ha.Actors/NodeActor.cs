@@ -77,7 +77,9 @@ public sealed class NodeActor : UntypedActor
         var usesMemberList = ports.Members is not null;
         Context.ActorOf(Props.Create(() => new CoordinatorActor(replica, incarnation, usesMemberList)), "coordinator");
         var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, actorPorts)), "executor");
-        Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, actorPorts)), "fencer");
+        var power = Context.ActorOf(Props.Create(() => new PowerStatusActor(replica, actorPorts)), "power");
+        Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, power, actorPorts)), "fencer");
+        Context.ActorOf(Props.Create(() => new DaemonGraceActor(replica, actorPorts)), "grace");
         if (ports.Watchdog is { } watchdog)
         {
             _watchdog = Context.ActorOf(

@@ -44,12 +44,13 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     private ClusterMembership? _membership;
     private TimeSpan _polledAt;
     private long _stamp;
+    private long _wantedLostAfterTicks;
 
     /// <summary>Receives warnings for the administrator, such as a node with the wrong key or an unauthenticated
     /// connection.</summary>
     public Action<string> OnWarning { get; set; } = static _ => { };
 
-    /// <summary>Receives a description of each new membership.</summary>
+    /// <summary>Receives a description of each new membership and of each changed setting.</summary>
     public Action<string> OnView { get; set; } = static _ => { };
 
     /// <summary>Answers the <see cref="PeerRequests"/> of other nodes; null to accept none.</summary>
@@ -110,6 +111,19 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         Volatile.Write(ref _committed, committed);
         Add(new ViewInput.TimePassed(), int.MaxValue);
     }
+
+    /// <inheritdoc/>
+    public void UseLostAfter(TimeSpan? lostAfter)
+    {
+        if (Interlocked.Exchange(ref _wantedLostAfterTicks, lostAfter?.Ticks ?? 0) != (lostAfter?.Ticks ?? 0))
+        {
+            Add(new ViewInput.TimePassed(), int.MaxValue);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void ReportPoweredOff(string node, long silentAfter, string devices) =>
+        Add(new ViewInput.ReportedOff(node, silentAfter, devices), int.MaxValue);
 
     /// <summary>Reads the key file again and uses it for new connections. Open connections are not affected.</summary>
     /// <returns>An error message; empty on success.</returns>
@@ -250,6 +264,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
 
             _taken.Clear();
             AdoptCommitted();
+            AdoptLostAfter();
             if (!ReferenceEquals(known, _list))
             {
                 SendNodeList(known.Nodes);
@@ -257,6 +272,11 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                 {
                     return _list.Port == known.Port ? $"this node ({self}) was removed from the cluster and is disconnecting from the other nodes"
                         : "the port in nodes.conf has changed, so the ha daemon is reconnecting to the other nodes on the new port";
+                }
+
+                if (_list.LostAfter != known.LostAfter)
+                {
+                    OnView($"A node now counts as failed after {_list.LostAfter.TotalSeconds:0.###} s of silence (lost-after).");
                 }
 
                 _mesh!.Change(MeshOf(member, key));
@@ -358,7 +378,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             _mesh!.LinksOf(node) is { } links ? links with { IsRelayed = relayed.Contains(node) } : null;
         _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node.Id))), _list.Port, Now);
         var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state))
-            .AddRange(SilenceRules.ProblemsOf(new ViewConfig(_list.Heartbeat, _list.LostAfter), state, Now));
+            .AddRange(SilenceRules.ProblemsOf(_list.Timeouts, state, Now));
         if (problems != _problems)
         {
             _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));
@@ -396,68 +416,6 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         && _list.Nodes.FirstOrDefault(node => node.Name == self) is { } own
         && LocalAddresses.Missing(own) is { Length: > 0 } missing
             ? [new PeerProblem(self, PeerProblemKind.AddressMissing, missing + ".")] : [];
-
-    // The committed list also replaces a different list of the same revision, which an edit by hand can produce.
-    private void AdoptCommitted()
-    {
-        if (Interlocked.Exchange(ref _committed, null) is not { } committed || committed.Revision < _list.Revision
-            || _list.With(committed) is var list && list == _list)
-        {
-            return;
-        }
-
-        if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
-        {
-            OnWarning($"The cluster's shared node list is invalid ({error}), so this node keeps using its own nodes.conf. "
-                + $"To replace the shared list, make sure that nodes.conf on this node is correct, and set 'revision = {list.Revision + 1}' in that file.");
-            return;
-        }
-
-        SaveNodeList(list);
-    }
-
-    private void SaveNodeList(NodeList list)
-    {
-        var error = files.WriteNodes(list);
-        if (error.Length > 0)
-        {
-            OnWarning($"Cannot save the new nodes.conf, so the file is out of date, although the ha daemon already uses the new node list: {error}");
-        }
-
-        _stamp = files.Stamp;
-        SetNodeList(list);
-    }
-
-    private ViewState OnNodeList(ViewState state, NodeList list)
-    {
-        if (list.Revision > _list.Revision)
-        {
-            // This node was removed, and another was added under its name. It must not take over that node's ID.
-            var isReplaced = list.Nodes.Any(node => node.Name == self && node.Id != state.Self.NodeId);
-            SaveNodeList(
-                isReplaced ? _list with { Nodes = _list.Nodes.Where(node => node.Name != self).ToValueList() } : list);
-        }
-
-        return state;
-    }
-
-    private void SetNodeList(NodeList list)
-    {
-        _list = list;
-        _members = list.ToMembers();
-        _addresses = [.. list.Nodes.SelectMany(node => node.Addresses)];
-    }
-
-    private void SendNodeList(ValueList<EngineNode> nodes)
-    {
-        var message = new EngineMessage.Nodes(_list);
-        var bytes = EngineCodec.Encode(message);
-        _mesh!.RemovalNotice = bytes;
-        foreach (var node in nodes)
-        {
-            _mesh.Send(node.Id, message, bytes);
-        }
-    }
 
     private MeshSettings MeshOf(LinkMember member, ClusterKey key) => new(
         member, key, _list.EndpointsOf(_list.Nodes.First(node => node.Id == member.NodeId)),

@@ -11,14 +11,13 @@ public static class LocalAddresses
         [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
             .Select(address => address.Address)];
 
-    /// <summary>Returns false if this host has some of the addresses, and all their interfaces are down.</summary>
-    public static bool HasCarrier(IReadOnlyCollection<IPAddress> addresses)
-    {
-        var own = NetworkInterface.GetAllNetworkInterfaces()
-            .Where(nic => nic.GetIPProperties().UnicastAddresses.Any(one => addresses.Contains(one.Address))).ToList();
-        return own.Count == 0 || own.Exists(
-            nic => nic.OperationalStatus is not (OperationalStatus.Down or OperationalStatus.LowerLayerDown));
-    }
+    /// <summary>Returns false if no interface that is up has one of the cluster's addresses. systemd-networkd and
+    /// NetworkManager remove the addresses of an interface that loses its carrier, so a missing address counts as an
+    /// unplugged cable.</summary>
+    public static bool HasCarrier(IReadOnlyCollection<IPAddress> addresses) =>
+        addresses.All(IPAddress.IsLoopback) || NetworkInterface.GetAllNetworkInterfaces().Any(nic =>
+            nic.OperationalStatus is not (OperationalStatus.Down or OperationalStatus.LowerLayerDown)
+            && nic.GetIPProperties().UnicastAddresses.Any(one => addresses.Contains(one.Address)));
 
     /// <summary>Returns a message that names the node's addresses that this host lacks; empty if it has them
     /// all.</summary>

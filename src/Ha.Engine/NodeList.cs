@@ -28,7 +28,9 @@ public sealed record NodeList
     /// <summary>The interval between heartbeats.</summary>
     public TimeSpan Heartbeat { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a node may send no heartbeat before its peers consider it failed.</summary>
+    /// <summary>How long a node may send no heartbeat before its peers consider it failed. The initial value is that
+    /// of a nodes.conf without this key, which keeps its meaning. A new cluster gets
+    /// <see cref="LostAfterOption.Default"/>.</summary>
     public TimeSpan LostAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The highest node ID ever assigned. IDs are never reused.</summary>
@@ -51,6 +53,15 @@ public sealed record NodeList
             member.Id, member.Name, member.Votes,
             member.Addresses.Select(text => IPAddress.TryParse(text, out var address) ? address : IPAddress.Any)
                 .ToValueList())).ToValueList(),
+    };
+
+    /// <summary>Returns the list with another detection time, and with a shorter heartbeat interval if that time needs
+    /// one.</summary>
+    public NodeList WithLostAfter(TimeSpan lostAfter) => this with
+    {
+        LostAfter = lostAfter,
+        Heartbeat = lostAfter >= Heartbeat * 3 ? Heartbeat
+            : TimeSpan.FromMilliseconds(Math.Max(50, (long)lostAfter.TotalMilliseconds / 5)),
     };
 
     internal ViewConfig Timeouts => new(Heartbeat, LostAfter);

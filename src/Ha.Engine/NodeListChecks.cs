@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
 
@@ -7,7 +8,6 @@ namespace Ha.Engine;
 public static class NodeListChecks
 {
     private static readonly TimeSpan s_shortestHeartbeat = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan s_maxLostAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the first error in a node list, or an empty string if it is valid.</summary>
     public static string FirstError(NodeList list)
@@ -20,8 +20,8 @@ public static class NodeListChecks
             _ when nodes.Count > NodeList.MaxNodes => $"a list of {nodes.Count} nodes is not accepted, because a cluster can have at most {NodeList.MaxNodes} nodes",
             { Port: < 1 or > ushort.MaxValue } => $"port {list.Port} is invalid; use a port from 1 to {ushort.MaxValue}",
             _ when list.Heartbeat < s_shortestHeartbeat => "the heartbeat setting (the interval between heartbeats) must be at least 50ms, because otherwise a busy host would be considered failed",
-            _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > s_maxLostAfter =>
-                "lost-after (the time without heartbeats after which a node counts as failed) must be at least three times the heartbeat setting and at most one minute",
+            _ when list.LostAfter < list.Heartbeat * 3 || list.LostAfter > LostAfterOption.Longest =>
+                "lost-after (the time without heartbeats after which a node counts as failed) must be at least three times the heartbeat setting and at most two minutes",
             _ when FirstDuplicate(nodes.Select(node => node.Name)) is { } name => $"the node '{name}' is listed twice",
             _ when FirstDuplicate(nodes.Select(node => $"{node.Id}")) is { } id => $"two nodes have the id {id}",
             _ when nodes.Any(node => node.Id == 0) => "a node has the id 0, but ids start at 1",

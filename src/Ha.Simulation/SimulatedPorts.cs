@@ -125,7 +125,13 @@ public sealed partial class SimulatedCluster
             return result;
         }
 
-        public void On(string target) => cluster.Boot(target);
+        public void On(string target)
+        {
+            if (!IsOn(target))
+            {
+                cluster.BootSoon(cluster[target]);
+            }
+        }
 
         public int BootOf(string host) => IsOn(host) ? cluster[host].Truth.Boots : 0;
 

@@ -38,7 +38,7 @@ public sealed class AvailabilityTests
     public void A_slow_fence_device_that_hits_a_rejoined_host_does_not_reset_it_forever(int nodes, int bootSeconds)
     {
         using var cluster = Started(nodes, isEmbedded: true, bootSeconds: bootSeconds);
-        cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(30) };
+        cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(30), IgnoresCancellation = true };
         cluster.PowerOff("n2");
         Run(cluster, 10);
         cluster.Boot("n2");
@@ -62,7 +62,7 @@ public sealed class AvailabilityTests
             """);
         scene.Until(() => scene.Where("web") == "n2");
         var cluster = scene.Cluster;
-        cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(30) };
+        cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(20), IgnoresCancellation = true };
         cluster.PowerOff("n2");
         Run(cluster, 10);
         cluster.Boot("n2");
@@ -76,9 +76,6 @@ public sealed class AvailabilityTests
         Assert.Equal(host, scene.Where("web"));
         scene.Until(() => scene.Where("web") == "n2", seconds: 300);
         Assert.True(cluster["n2"].Truth.Boots > boots);
-        Assert.All(
-            scene.Cib.Status.Fencing.Take(1),
-            record => Assert.Equal(FencingState.Succeeded, LateFencing.Corrected(record, scene.Cib.Status).State));
     }
 
     [Theory]

@@ -31,6 +31,10 @@ public sealed partial class ExecutorActor
                     _self, LeaveMachine.Attribute, Now.ToString(CultureInfo.InvariantCulture), IsPermanent: false,
                     LeavingReason));
                 break;
+            case LeaveStep.AnnounceRestart announce:
+                Propose(new CibChange.SetAttribute(
+                    _self, DaemonGraceReport.Attribute, announce.Report, IsPermanent: false, ""));
+                break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
                     _self, "maintenance", "true", IsPermanent: false,

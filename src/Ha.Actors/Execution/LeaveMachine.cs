@@ -27,6 +27,9 @@ public sealed record LeaveInputs(
     /// <summary>True if this shutdown has taken a <see cref="LeaveStep.ProbeAgain"/> step.</summary>
     public bool HasProbedAgain { get; init; }
 
+    /// <summary>True if this shutdown has taken a <see cref="LeaveStep.AnnounceRestart"/> step.</summary>
+    public bool HasAnnounced { get; init; }
+
     /// <summary>True if the node report of this incarnation, which deletes the history, is not committed yet.</summary>
     public bool IsJoining { get; init; }
 }
@@ -43,6 +46,9 @@ public abstract record LeaveStep
 
     /// <summary>Set the shutdown attribute, so that the coordinator moves this node's resources away.</summary>
     public sealed record RequestShutdown : LeaveStep;
+
+    /// <summary>Publish a <see cref="DaemonGraceReport"/>, so that the other nodes wait for a slow restart.</summary>
+    public sealed record AnnounceRestart(string Report) : LeaveStep;
 
     /// <summary>Put the node in maintenance mode until its next daemon joins.</summary>
     public sealed record EnterMaintenance : LeaveStep;
@@ -106,6 +112,11 @@ public static class LeaveMachine
     {
         var view = inputs.View;
         var isFencing = IsFencing(request, inputs);
+        if (request.KeepsResources && Announcement(request, inputs) is { } announcement)
+        {
+            return announcement;
+        }
+
         if (request.KeepsResources)
         {
             return isFencing || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace)
@@ -181,6 +192,25 @@ public static class LeaveMachine
         && now - inactive.Since < EngineTiming.Scale(2 * s_epochGrace, view.DetectionTime)
         && view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member)
             .Sum(node => view.LinkMembers.Contains(node.Name) ? node.Votes : -node.Votes) > 0;
+
+    // Returns null once the restart is announced, or if it cannot be. A gap between two epochs is waited out.
+    private static LeaveStep? Announcement(LeaveRequest request, LeaveInputs inputs)
+    {
+        var view = inputs.View;
+        if (inputs.HasAnnounced)
+        {
+            return null;
+        }
+
+        if (!view.IsActive)
+        {
+            return inputs.Now - request.At < s_restartGrace && MayStillRecordLeave(view, inputs.Now)
+                ? new LeaveStep.Wait() : null;
+        }
+
+        return new LeaveStep.AnnounceRestart(
+            DaemonGraceReport.TextOf(EngineTiming.RestartGrace(view.DetectionTime), isRestart: true)!);
+    }
 
     private static bool AwaitsFirstProbes(LeaveInputs inputs)
     {

@@ -10,6 +10,7 @@ internal sealed class LeaveProgress(LeaveRequest request)
     private TimeSpan _busyAt = request.At;
     private bool _isProposing;
     private bool _hasProbedAgain;
+    private bool _hasAnnounced;
     private bool _mayHaveLeft;
 
     /// <summary>True if the node must not start any operation, even a committed one. Either the daemon is restarting,
@@ -29,7 +30,8 @@ internal sealed class LeaveProgress(LeaveRequest request)
             return new LeaveStep.End(IsClean: true, "");
         }
 
-        if (IsOver || _isProposing)
+        // An announcement cannot be committed without an epoch, as when all daemons restart together.
+        if (IsOver || (_isProposing && (inputs.View.IsActive || !request.KeepsResources)))
         {
             return null;
         }
@@ -43,12 +45,15 @@ internal sealed class LeaveProgress(LeaveRequest request)
         // fails.
         var step = IsClosed && !request.KeepsResources
             ? new LeaveStep.ProposeLeave()
-            : LeaveMachine.Next(request, inputs with { BusyAt = _busyAt, HasProbedAgain = _hasProbedAgain });
+            : LeaveMachine.Next(
+                request,
+                inputs with { BusyAt = _busyAt, HasProbedAgain = _hasProbedAgain, HasAnnounced = _hasAnnounced });
+        _hasAnnounced |= step is LeaveStep.AnnounceRestart;
         _hasProbedAgain |= step is LeaveStep.ProbeAgain;
         IsClosed |= step is LeaveStep.ProposeLeave;
         IsOver = step is LeaveStep.End;
         _isProposing = step is LeaveStep.ProposeLeave or LeaveStep.RequestShutdown or LeaveStep.EnterMaintenance
-            or LeaveStep.ProbeAgain;
+            or LeaveStep.ProbeAgain or LeaveStep.AnnounceRestart;
         return step;
     }
 

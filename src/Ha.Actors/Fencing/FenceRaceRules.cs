@@ -89,8 +89,9 @@ public static class FenceRaceRules
         FencingDevices.Attempts(configuration, node) is [[var device, ..], ..]
             ? FencingDevices.DelayOf(FencingDevices.ParametersOf(device), node, share: 1) : TimeSpan.Zero;
 
-    // Returns the time within which a node's device switches it off. sbd resets a host long before its agent exits.
-    private static TimeSpan TimeToFence(ReplicaView view, string node)
+    /// <summary>Returns the time within which a node's device switches it off. sbd resets a host long before its agent
+    /// exits.</summary>
+    public static TimeSpan TimeToFence(ReplicaView view, string node)
     {
         var configuration = view.Cib.Configuration;
         if (FencingDevices.Attempts(configuration, node) is not [[var device, ..], ..]

@@ -22,8 +22,9 @@ namespace Ha.Actors.Fencing;
 /// Otherwise the target may have rejoined and be running resources again.</para>
 /// <para>Only one fence agent runs per target, even if its request was canceled meanwhile. Otherwise the target could
 /// be fenced twice.</para>
-/// <para>A request that is no longer pending or was reassigned ends with all its retries. Otherwise the target could be
-/// fenced after it has rejoined.</para>
+/// <para>A request that is no longer pending or was reassigned ends with its agent and all its retries. Otherwise the
+/// target could be fenced after it has rejoined. The device may have received the command, so the result stays unknown,
+/// and a host that may have been left off in the middle of a reboot is switched on.</para>
 /// <para>If the target has joined since the request was made, the fencer first waits briefly for its report. A new
 /// incarnation cancels the request, so a node that is healthy again is not fenced.</para>
 /// <para>If the agent of a canceled request hits a node that has rejoined, its success counts for the loss that it
@@ -39,7 +40,7 @@ namespace Ha.Actors.Fencing;
 /// <para>A node that is itself the target of a request stops all its resources. Some fence devices leave the node
 /// running, and a lone node has no peer that could fence it.</para>
 /// </remarks>
-public sealed partial class FencerActor(IActorRef replica, IActorRef executor, NodePorts ports)
+public sealed partial class FencerActor(IActorRef replica, IActorRef executor, IActorRef power, NodePorts ports)
     : UntypedActor, IWithTimers
 {
     /// <summary>The stop reason of a node that is about to be fenced.</summary>
@@ -58,9 +59,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
     /// <summary>The fencing in progress, by target node. Invariant: there is at most one job per target.</summary>
     private readonly Dictionary<string, FencingJob> _jobs = new(StringComparer.Ordinal);
 
-    // The targets for which a fence agent is running, including agents of canceled requests. Invariant: at most one
-    // agent runs per target.
-    private readonly HashSet<string> _busy = new(StringComparer.Ordinal);
+    // The running fence agents by target, including those of canceled requests, each with the means to end it.
+    // Invariant: at most one agent runs per target.
+    private readonly Dictionary<string, CancellationTokenSource> _busy = new(StringComparer.Ordinal);
 
     // The requests that were canceled or reassigned while their fence agent was running, by target. If the agent
     // succeeds and the request is later assigned to this node again, that success is used.
@@ -100,15 +101,15 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
                 BeginAttempt(repeated);
                 break;
-            case PowerCheck check:
-                OnPowerCheck(check);
+            case PowerQuestion or PowerAnswer or SwitchOnDue or SwitchedOn:
+                OnPowerMessage(message);
                 break;
-            case DelayOver over when !_busy.Contains(over.Target)
+            case DelayOver over when !_busy.ContainsKey(over.Target)
                 && _jobs.TryGetValue(over.Target, out var delayed) && delayed.Id == over.Id:
                 RunDevice(delayed);
                 break;
             case Ended ended:
-                _busy.Remove(ended.Target);
+                AgentEnded(ended.Target);
                 DelayAfterLateHit(ended);
                 KeepLateResult(ended);
                 if (_jobs.TryGetValue(ended.Target, out var work) && work.Id == ended.Id)
@@ -171,6 +172,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         }
 
         SpareReturnedPeers(changed.View);
+        EndNeedlessSwitchOn();
         DropCanceled(changed.View.Cib);
         BeginPending();
 
@@ -199,11 +201,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 record.Id == work.Id && record.State == FencingState.Pending && record.Executor == _self))
             {
                 _log.Info($"This node stops trying to fence {target}, because {WhyDropped(cib, target, work.Id)}.");
-                _jobs.Remove(target);
-                if (_busy.Contains(target))
-                {
-                    _dropped[target] = work;
-                }
+                Cancel(work);
             }
         }
 
@@ -224,7 +222,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
 
         foreach (var record in view.Cib.Status.Fencing.Where(record => record.State == FencingState.Pending
             && record.Executor == _self && record.Target != _self && !_jobs.ContainsKey(record.Target)
-            && !_busy.Contains(record.Target)).ToList())
+            && !_busy.ContainsKey(record.Target)).ToList())
         {
             // The target has rejoined since the request. Wait for its ReportNode change, which cancels the request if
             // it comes from a new incarnation.
@@ -234,7 +232,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
                 continue;
             }
 
-            if ((_unlogged.ResultOf(record.Id) ?? ResultOfLateHit(view.Cib, record)) is { } earlier)
+            if ((_unlogged.ResultOf(record.Id) ?? ResultOfLateHit(view, record)) is { } earlier)
             {
                 _finished[record.Id] = earlier;
                 _notBefore.Remove(record.Target);
@@ -277,15 +275,17 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         _ => false,
     };
 
-    private FencingProgress Plan(Cib cib, string target, string action) =>
-        FencingMachine.Plan(cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now));
+    private FencingProgress Plan(Cib cib, string target, string action) => FencingMachine.Plan(
+        cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now),
+        _view!.SilenceOf(target).ReportedOffBy);
 
     private void Start(FencingJob work, TimeSpan delay)
     {
-        Must.Hold(!_jobs.ContainsKey(work.Target) && !_busy.Contains(work.Target));
+        Must.Hold(!_jobs.ContainsKey(work.Target) && !_busy.ContainsKey(work.Target));
         Must.Hold(work.IsForEpoch || (_view is { IsActive: true } && work.Target != _self));
         work = work with { LogEpoch = _view!.LogEpoch, TargetDaemon = DaemonOf(_view.Cib, work.Target) };
         _jobs[work.Target] = work;
+        DelayAfterCanceledAgent(work);
         if (_notBefore.Remove(work.Target, out var notBefore) && notBefore - Context.Now > delay)
         {
             delay = notBefore - Context.Now;
@@ -331,6 +331,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             case FencingNext.Succeeded succeeded:
                 _log.Warning($"Fencing of {work.Target} succeeded using {succeeded.Devices}.");
                 End(work, FencingState.Succeeded, succeeded.Devices, "");
+                SwitchOnAfterFencing(work);
                 break;
             case FencingNext.Failed failed:
                 _log.Warning($"Fencing of {work.Target} failed: {failed.Error}");
@@ -369,9 +370,9 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
         {
             var whole = FencingDevices.TimeoutOf(step.Action, parameters, _view!.Cib.Configuration);
             work = work with { Until = Context.Now + whole };
-            _jobs[work.Target] = work;
         }
 
+        _jobs[work.Target] = work with { AgentBeganAt = Context.Now };
         var request = new FenceRequest
         {
             DeviceId = step.Device.Id,
@@ -381,11 +382,22 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             Parameters = parameters,
             Timeout = work.Until - Context.Now,
         };
-        _busy.Add(work.Target);
+        RunAgent(request, result => new Ended(work.Target, work.Id, result));
+    }
+
+    private void RunAgent(FenceRequest request, Func<FenceResult, object> onEnd)
+    {
+        var end = CancellationTokenSource.CreateLinkedTokenSource(ports.End);
+        _busy.Add(request.Target, end);
         Context.Run(
-            () => ports.FenceAgents.Run(request, ports.End),
-            result => new Ended(work.Target, work.Id, result),
-            fault => new Ended(work.Target, work.Id, new FenceResult(false, fault.Message, "", TimeSpan.Zero)));
+            () => ports.FenceAgents.Run(request, end.Token), onEnd,
+            fault => onEnd(new FenceResult(false, fault.Message, "", TimeSpan.Zero)));
+    }
+
+    private void AgentEnded(string target)
+    {
+        _busy.Remove(target, out var end);
+        end!.Dispose();
     }
 
     private void AwaitWatchdog(FencingJob work)
@@ -443,35 +455,6 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, N
             replica.Tell(new ReplicaMessage.Propose(
                 $"{_incarnation}-f{_requests++}", _self, change, s_changeDeadline));
         }
-    }
-
-    private sealed record FencingJob(string Id, FencingRecord Record, bool IsForEpoch, FencingProgress Progress)
-    {
-        public string Target => Record.Target;
-
-        /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the job started.</summary>
-        public long LogEpoch { get; init; }
-
-        /// <summary>The ID of the target's last known daemon when the job started; empty if there was none.</summary>
-        public string TargetDaemon { get; init; } = "";
-
-        /// <summary>True if the target's daemon was not connected when the job started.</summary>
-        public bool WasAbsent { get; init; }
-
-        /// <summary>True while the job waits for the delay of <see cref="FenceRaceRules"/>.</summary>
-        public bool IsInRace { get; init; }
-
-        /// <summary>True if another node of this half fences the target first.</summary>
-        public bool IsBackup { get; init; }
-
-        /// <summary>The cluster time at which the first attempt to form an epoch by fencing was scheduled.</summary>
-        public long RaceBegan { get; init; }
-
-        /// <summary>True if the job was delayed to let its target boot.</summary>
-        public bool WaitedForBoot { get; init; }
-
-        /// <summary>The deadline for the current device, shared by all its retries.</summary>
-        public TimeSpan Until { get; init; }
     }
 
     private sealed record DelayOver(string Target, string Id);

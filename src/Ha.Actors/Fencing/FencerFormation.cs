@@ -25,7 +25,7 @@ public sealed partial class FencerActor
         (_view, _needed) = (needs.View, needs.Nodes);
 
         // Another node of this half has fenced these targets meanwhile.
-        DropFormationJobs(work => work.IsBackup && !_needed.Contains(work.Target) && !_busy.Contains(work.Target));
+        DropFormationJobs(work => work.IsBackup && !_needed.Contains(work.Target) && !_busy.ContainsKey(work.Target));
         BeginFormationFencing();
     }
 
@@ -40,7 +40,7 @@ public sealed partial class FencerActor
     private void BeginForEpoch(string target)
     {
         // A worker leaves this to the voters, which decide the fence race between themselves.
-        if (_jobs.ContainsKey(target) || _busy.Contains(target) || _view is not { } view
+        if (_jobs.ContainsKey(target) || _busy.ContainsKey(target) || _view is not { } view
             || Witnesses.Contains(view.Cib.Configuration, _self)
             || view.Cib.Configuration.Nodes.Any(node => node.Name == _self && node.Votes == 0))
         {
@@ -48,6 +48,12 @@ public sealed partial class FencerActor
         }
 
         _needed = _needed.Where(node => node != target).ToValueList();
+        if (IsLostByLateHit(view, target))
+        {
+            _fencedInEpoch[target] = view.LogEpoch;
+            _notBefore.Remove(target);
+        }
+
         if (_fencedInEpoch.TryGetValue(target, out var epoch) && epoch == view.LogEpoch)
         {
             ConfirmBasis(target);
@@ -70,16 +76,18 @@ public sealed partial class FencerActor
         var id = $"epoch-{_requests++}";
         var configured = FencingFacts.PriorityDelay(view.Cib, view.LinkMembers, target, Now);
         var backupDelay = FenceRaceRules.BackupDelay(view, target);
+        var offBy = view.SilenceOf(target).ReportedOffBy;
+        var raceDelay = offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, ports.HasCarrier());
         Start(
-            new FencingJob(id, record, IsForEpoch: true, PlanForEpoch(view.Cib, target, record.Action))
+            new FencingJob(id, record, IsForEpoch: true, PlanForEpoch(view.Cib, target, record.Action, offBy))
             {
                 WasAbsent = !view.LinkMembers.Contains(target),
                 IsInRace = configured is null && backupDelay == TimeSpan.Zero,
                 IsBackup = backupDelay > TimeSpan.Zero,
                 RaceBegan = Now,
             },
-            (configured ?? FenceRaceRules.Delay(view, target, ports.HasCarrier())) + backupDelay);
-        OnPowerCheck(new PowerCheck(target, id));
+            (configured ?? raceDelay) + backupDelay);
+        OnPowerMessage(new PowerQuestion(target, id));
     }
 
     private static string ActionOf(Configuration configuration) =>
@@ -98,7 +106,7 @@ public sealed partial class FencerActor
         };
         _jobs[again.Target] = again;
         After(turn ?? s_formationRetryInterval, new StartJob(again.Target, again.Id));
-        After(s_formationRetryInterval, new PowerCheck(again.Target, again.Id));
+        After(s_formationRetryInterval, new PowerQuestion(again.Target, again.Id));
     }
 
     private void ConfirmBasis(string target)
@@ -107,8 +115,7 @@ public sealed partial class FencerActor
         replica.Tell(new ReplicaMessage.FenceBasisConfirmed(target) { LogEpoch = _fencedInEpoch[target] });
     }
 
-    // Drops the jobs that were started to form an epoch. An agent that is running cannot be recalled, so its result is
-    // still recorded.
+    // Drops the jobs that were started to form an epoch.
     private void EndFormationFencing()
     {
         _needed = [];
@@ -117,20 +124,16 @@ public sealed partial class FencerActor
 
     // A peer whose daemon has reconnected will be in the next epoch, which can take a moment to form. If it stays
     // silent or is lost again, the replica requests its fencing again.
-    private void SpareReturnedPeers(ReplicaView view) => DropFormationJobs(
-        work => work.WasAbsent && view.LinkMembers.Contains(work.Target) && !_busy.Contains(work.Target));
+    private void SpareReturnedPeers(ReplicaView view) =>
+        DropFormationJobs(work => work.WasAbsent && view.LinkMembers.Contains(work.Target));
 
     private void DropFormationJobs(Func<FencingJob, bool> isDropped)
     {
         foreach (var (target, work) in _jobs.Where(pair => pair.Value.IsForEpoch && isDropped(pair.Value)).ToList())
         {
             _log.Info($"Fencing of {target} was canceled because the membership changed. If {target} still needs to be fenced, the cluster requests its fencing again.");
-            _jobs.Remove(target);
+            Cancel(work);
             SetUnlogged(_unlogged.WithoutPending(work.Record.Id));
-            if (_busy.Contains(target))
-            {
-                _dropped[target] = work;
-            }
         }
     }
 
@@ -215,10 +218,13 @@ public sealed partial class FencerActor
 
     // Returns the steps for fencing that must precede a new epoch. Watchdog devices are excluded, because each side of
     // a partition would assume that the other had lost quorum and reset itself.
-    private FencingProgress PlanForEpoch(Cib cib, string target, string action) => FencingMachine.Plan(
-        cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(
-            FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
-                .Where(FencingDevices.IsWatchdog).Select(device => device.Id)));
+    private FencingProgress PlanForEpoch(Cib cib, string target, string action, string offBy = "")
+    {
+        var watchdogs = FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
+            .Where(FencingDevices.IsWatchdog).Select(device => device.Id);
+        var forbidden = FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(watchdogs);
+        return FencingMachine.Plan(cib.Configuration, target, action, forbidden, offBy);
+    }
 
     // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>

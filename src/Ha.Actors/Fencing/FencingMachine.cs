@@ -45,6 +45,8 @@ public abstract record FencingNext
 /// one is cut, and its resources would then be started twice.</para>
 /// <para>A reboot with several devices first turns all of them off and then all of them on. Rebooting them one after
 /// another would never cut the power completely.</para>
+/// <para>A host that is off already is rebooted with "off" alone. That returns at once, whereas "reboot" also waits for
+/// the power to come on. <see cref="LeftOff"/> names the devices to switch on afterwards.</para>
 /// <para>A failure to turn the power back on does not fail the level, because the node is already fenced.</para>
 /// <para>Storage devices come first in their level, and are only turned off. The target must unfence itself; see
 /// <see cref="UnfencingRules"/>.</para>
@@ -61,8 +63,10 @@ public static class FencingMachine
     /// <param name="target">The node to fence.</param>
     /// <param name="action">The action: reboot, off or on.</param>
     /// <param name="forbidden">The devices that this node may not use. Levels that contain one are skipped.</param>
+    /// <param name="offBy">The devices that report the target as powered off, joined with "+".</param>
     public static FencingProgress Plan(
-        Configuration configuration, string target, string action, ValueList<string> forbidden = default)
+        Configuration configuration, string target, string action, ValueList<string> forbidden = default,
+        string offBy = "")
     {
         var steps = new List<FencingStep>();
         foreach (var (attempt, devices) in FencingDevices.Attempts(configuration, target).Index())
@@ -73,7 +77,7 @@ public static class FencingMachine
             }
 
             var others = devices.Where(device => !StorageFencing.IsDevice(device)).ToList();
-            if (others.Count < devices.Count && action is "on" or "status")
+            if (others.Count < devices.Count && action == "on")
             {
                 others.RemoveAll(FencingDevices.IsWatchdog);
             }
@@ -83,7 +87,11 @@ public static class FencingMachine
                     .Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
             }
 
-            if (others.Count > 1 && action == "reboot")
+            if (action == "reboot" && others.TrueForAll(device => MaySplitReboot(device, offBy)))
+            {
+                steps.AddRange(others.Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
+            }
+            else if (others.Count > 1 && action == "reboot")
             {
                 steps.AddRange(others.Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
                 steps.AddRange(others.Select(device => new FencingStep(device, "on", attempt, MayFail: true)));
@@ -96,6 +104,27 @@ public static class FencingMachine
 
         return new FencingProgress(target, steps.ToValueList(), 0, 0, []);
     }
+
+    /// <summary>Returns the power switches that a reboot may have left off when it ended at its current step.</summary>
+    /// <param name="progress">The progress.</param>
+    /// <param name="isFinished">True if the current step has succeeded, and false if its result is unknown.</param>
+    public static ValueList<Primitive> LeftOff(FencingProgress progress, bool isFinished)
+    {
+        var begun = progress.Steps.Take(progress.At + 1)
+            .Where(step => step.Attempt == progress.Steps[progress.At].Attempt).ToList();
+        var finished = isFinished ? begun : begun.SkipLast(1);
+        return begun.Where(step => step.Action != "on").Select(step => step.Device)
+            .Except(finished.Where(step => step.Action != "off").Select(step => step.Device))
+            .Where(device => PowerSwitches.Includes(device) && !HasOwnReboot(device))
+            .ToValueList();
+    }
+
+    private static bool MaySplitReboot(Primitive device, string offBy) =>
+        offBy.Split('+').Contains(device.Id) && !HasOwnReboot(device);
+
+    // The administrator has chosen what a reboot does, for example that the host stays off.
+    private static bool HasOwnReboot(Primitive device) =>
+        FencingDevices.AgentAction("reboot", FencingDevices.ParametersOf(device)) != "reboot";
 
     /// <summary>Returns the first step, or a failure if there are no steps.</summary>
     public static FencingNext Begin(FencingProgress progress) => progress.Steps.IsEmpty

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Ha.Actors.Execution;
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
@@ -270,7 +271,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         _whyNot = whyNot;
-        var shortest = WatchdogChecks.ShortestPromise(watchdog.Feeder.Timeout, _view!.DetectionTime);
+        var shortest = EngineTiming.ShortestWatchdogPromise(watchdog.Feeder.Timeout, _view!.DetectionTime);
         return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null : wanted < shortest ? shortest : wanted;
     }
 

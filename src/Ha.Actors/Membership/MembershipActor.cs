@@ -14,6 +14,12 @@ public interface IEngineMembers
     /// <summary>Makes the engine store and use a committed list, unless it has a later revision. Never
     /// blocks.</summary>
     void Adopt(MemberList committed);
+
+    /// <summary>Makes the engine store and use the cluster option <c>lost-after</c>. With null, it keeps its current
+    /// value. Never blocks.</summary>
+    void UseLostAfter(TimeSpan? lostAfter)
+    {
+    }
 }
 
 /// <summary>Passes the committed member list to this node's engine, and proposes the changes of
@@ -89,6 +95,7 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
             return;
         }
 
+        engine.UseLostAfter(LostAfterOption.Of(view.Cib.Configuration));
         if (MemberList.Of(view.Cib.Configuration) is { } list
             && (list.Revision > used.Revision || (list.Revision == used.Revision && !list.HasSameNodes(used))))
         {

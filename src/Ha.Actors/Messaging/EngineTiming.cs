@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.Actors.Messaging;
 
 /// <summary>Derives timeouts from the engine's failure detection time. While an engine waits for a failed member, it
@@ -10,6 +12,56 @@ public static class EngineTiming
     /// <summary>The longest detection time for which timeouts keep their base value. The base values cover things that
     /// do not get faster with the engine, such as a daemon restart.</summary>
     private static readonly TimeSpan s_baseDetectionTime = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan s_shortestSuspicion = TimeSpan.FromMilliseconds(800);
+    private static readonly TimeSpan s_shortestStallLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns how long a peer may be silent before its fence device is asked whether it is powered
+    /// off.</summary>
+    public static TimeSpan SuspectAfter(TimeSpan heartbeat, int nodes) =>
+        Longer(s_shortestSuspicion, heartbeat * 3) * SizeFactor(nodes);
+
+    /// <summary>Returns how long a daemon may hang on a host whose kernel answers before that host counts as failed
+    /// too, because its resources may be hung as well.</summary>
+    public static TimeSpan HungDaemonLimit(TimeSpan lostAfter) =>
+        Shorter(lostAfter * 5, (lostAfter * 2) + TimeSpan.FromSeconds(3));
+
+    /// <summary>Returns how long sent data may stay unacknowledged before the connection is replaced.</summary>
+    /// <remarks>TCP doubles its retransmission interval, so a connection can stay silent for twice as long as an
+    /// interruption lasted. A new connection works as soon as the network does.</remarks>
+    public static TimeSpan StallLimit(TimeSpan lostAfter) =>
+        Shorter(lostAfter, Longer(lostAfter / 3, s_shortestStallLimit));
+
+    /// <summary>Returns how long the other nodes wait for a daemon that is missing on a reachable host. That is longer
+    /// than a node without an epoch waits before it stops its resources, so such a node is not fenced.</summary>
+    public static TimeSpan DaemonGrace(TimeSpan detectionTime) =>
+        Scale(TimeSpan.FromSeconds(DaemonGraceReport.DefaultSeconds), detectionTime);
+
+    /// <summary>Returns how long the other nodes wait for a daemon that has announced its restart.</summary>
+    public static TimeSpan RestartGrace(TimeSpan detectionTime) =>
+        TimeSpan.FromMinutes(3) + DaemonGrace(detectionTime);
+
+    /// <summary>Returns the shortest time to reset that a node may promise for its watchdog. While the engine waits for
+    /// a failed member, no heartbeat is acknowledged, and the healthy nodes must keep feeding theirs.</summary>
+    public static TimeSpan ShortestWatchdogPromise(TimeSpan watchdogTimeout, TimeSpan detectionTime) =>
+        watchdogTimeout + WatchdogPromise.MinHeadroom
+        + TimeSpan.FromSeconds(Math.Ceiling(detectionTime.TotalSeconds * 1.5));
+
+    /// <summary>Returns the time within which the other nodes notice that a host was reset or switched off.</summary>
+    public static TimeSpan ResetNoticedWithin(TimeSpan detectionTime) => detectionTime + TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the time after which corosync reports a silent node as failed: its token and consensus
+    /// timeouts together. A null argument stands for corosync's default. Source: corosync.conf(5).</summary>
+    public static TimeSpan CorosyncDetection(TimeSpan? token, TimeSpan? coefficient, TimeSpan? consensus, int nodes)
+    {
+        var effective = (token ?? TimeSpan.FromSeconds(3))
+            + ((coefficient ?? TimeSpan.FromMilliseconds(650)) * Math.Max(0, nodes - 2));
+        return effective + (consensus ?? (effective * 1.2));
+    }
+
+    private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>Returns the factor for a timeout that covers an exchange between all nodes, which takes longer in a
     /// large cluster.</summary>

@@ -18,6 +18,15 @@ public interface IClusterLink
     /// automatically after <see cref="LinkEvent.Lost"/>.</summary>
     void Start(Action<LinkEvent> onEvent);
 
+    /// <summary>Reports that fence devices show a silent node as powered off. The engine then counts it as failed
+    /// without waiting for the detection time, unless the node has sent a heartbeat meanwhile. Never blocks.</summary>
+    /// <param name="node">The node's name.</param>
+    /// <param name="silentAfter">The <see cref="PeerSilence.SilentAfter"/> from before the devices were asked.</param>
+    /// <param name="devices">The devices, joined with "+".</param>
+    void ReportPoweredOff(string node, long silentAfter, string devices)
+    {
+    }
+
     /// <summary>Leaves the group and stops the link.</summary>
     void Stop();
 
@@ -104,6 +113,9 @@ public abstract record LinkEvent
 
     /// <summary>The problems with connections to peers changed. Only the embedded engine reports them.</summary>
     public sealed record ProblemsChanged(ValueList<PeerProblem> Problems) : LinkEvent;
+
+    /// <summary>A peer has fallen silent or has returned. Only the embedded engine reports this.</summary>
+    public sealed record SilencesChanged(ValueList<PeerSilence> Silences) : LinkEvent;
 
     /// <summary>The connection to the engine was lost or could not be established.</summary>
     public sealed record Lost(string Reason) : LinkEvent;

@@ -21,7 +21,12 @@ internal static class ClientProposals
             return state;
         }
 
-        return SendWaiting(step, state with { Waiting = state.Waiting.SetItem(waiting.RequestId, waiting) }, waiting);
+        var next = state with
+        {
+            Waiting = state.Waiting.SetItem(waiting.RequestId, waiting),
+            IsResuming = state.IsResuming || (propose.EndsMaintenance && state.Phase is ReplicaPhase.Gathering),
+        };
+        return SendWaiting(step, next, waiting);
     }
 
     /// <summary>Answers a proposal if its entry is committed and this node is active. Returns true if it was

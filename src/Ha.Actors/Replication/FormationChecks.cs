@@ -70,6 +70,11 @@ internal static class FormationChecks
     public static bool Matches(ReplicaPhase.Promising promising, string view, long epoch) =>
         promising.View.Key == view && promising.Epoch == epoch;
 
+    // Returns true if the node has announced a restart of its daemon, and the time for that has not run out.
+    public static bool IsRestarting(ReplicaState state, string node, TimeSpan waited) =>
+        CommitMachine.CibWithUncommitted(state).Status.Find(node) is var known
+        && DaemonGraceReport.IsRestarting(known) && waited.TotalSeconds < DaemonGraceReport.SecondsOf(known);
+
     // Returns the reason why a missing voter must not be fenced, or an empty string. These are the scheduler's reasons.
     // A request that is already in the log is carried out in any case.
     public static string WhyNotFenced(ReplicaState state, Cib cib, string node)
@@ -78,9 +83,9 @@ internal static class FormationChecks
         return cib.Status.Fencing.Any(record => record.Target == node && record.State == FencingState.Pending) ? ""
             : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
             : Witnesses.Contains(cib.Configuration, node) ? $"{node} is a witness (a node that only votes and runs no resources)"
-            : BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
+            : (BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode")) && (isHostUp || !state.IsResuming))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
-                ? "maintenance mode is on"
+                ? $"maintenance mode is on{(isHostUp ? "" : $" ('ha resume' ends it, and fences {node})")}"
             : isHostUp && RunsOnlyUnmanaged(cib, node) ? $"the cluster must not stop the resources on {node}, which are all unmanaged" : "";
     }
 

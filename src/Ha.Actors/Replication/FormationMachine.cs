@@ -436,7 +436,7 @@ internal static class FormationMachine
             (state.WasInMinority && waited < FormationChecks.ColdTimeoutOf(step, state))
             || (waited < step.Config.SilentMemberTimeout
                 && gathering.View.Members.Any(member => state.NameOf(member.NodeId) == name))
-            || (waited < step.Config.AbsentDaemonTimeout
+            || ((waited < step.Config.AbsentDaemonTimeout || FormationChecks.IsRestarting(state, name, waited))
                 && state.Quorum?.Nodes.Any(host => state.NameOf(host) == name) is true);
         state = WithObstacle(state, gathering, EpochReasons.WithoutVotes(state, answered, basis));
         gathering = (ReplicaPhase.Gathering)state.Phase;

@@ -105,7 +105,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             case ReplicaMessage.FenceBasisConfirmed confirmed:
                 Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node, confirmed.LogEpoch));
                 break;
-            case ReplicaMessage.SetUnloggedFencing or LinkEvent.ProblemsChanged:
+            case ReplicaMessage.SetUnloggedFencing or LinkEvent.ProblemsChanged or LinkEvent.SilencesChanged:
                 Observe(message);
                 break;
             case ReplicaMessage.SendDirect or ReplicaMessage.SendHeartbeat or Internal.AckHeartbeats:
@@ -265,6 +265,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         }
 
         _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0);
+        _silences = linkEvent is LinkEvent.Lost ? [] : _silences;
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
         // window.
@@ -305,6 +306,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         {
             OnlyInEpoch = propose.OnlyInEpoch,
             IsOwnLeave = propose.Change is CibChange.LeaveNode leave && leave.Node == _config.Self,
+            EndsMaintenance = MaintenanceRules.IsResume(propose.Change),
         });
     }
 
@@ -435,6 +437,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         PeerProblems = _peerProblems,
         Unwritable = UnwritableOf(state),
         WritableSince = state.WritableSince,
+        Silences = _silences,
         UnloggedFencing = _unloggedFencing,
         HostAppearedAt = state.HostAppearedAt,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],

@@ -80,6 +80,13 @@ public sealed record ReplicaView(
     /// <summary>See <see cref="ReplicaState.WritableSince"/>.</summary>
     public TimeSpan? WritableSince { get; init; } = TimeSpan.Zero;
 
+    /// <summary>The nodes that are silent or recently were. It is always empty with corosync.</summary>
+    public ValueList<PeerSilence> Silences { get; init; } = [];
+
+    /// <summary>Returns what is known about the gaps in a node's heartbeats.</summary>
+    public PeerSilence SilenceOf(string node) =>
+        Silences.FirstOrDefault(silence => silence.Node == node) ?? new PeerSilence(node);
+
     /// <summary>This daemon's recent fencing attempts that are not in <see cref="Cib"/>, oldest first. They ran while
     /// no epoch was active. A record with the ID of a request in the CIB supersedes that request.</summary>
     public ValueList<FencingRecord> UnloggedFencing { get; init; } = [];

@@ -29,6 +29,9 @@ public abstract record ReplicaInput
 
         /// <summary>True if the change records this node's clean shutdown.</summary>
         public bool IsOwnLeave { get; init; }
+
+        /// <summary>True if the change ends the cluster's maintenance mode.</summary>
+        public bool EndsMaintenance { get; init; }
     }
 
     /// <summary>A write has reached the disk.</summary>

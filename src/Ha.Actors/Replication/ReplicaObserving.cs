@@ -11,6 +11,7 @@ public sealed partial class ReplicaActor
     private ValueList<FencingRecord> _unloggedFencing = [];
     private ValueList<PeerProblem> _linkProblems = [];
     private ValueList<PeerProblem> _peerProblems = [];
+    private ValueList<PeerSilence> _silences = [];
     private PeerProblemReports _reported = new([]);
 
     private void Observe(object message)
@@ -19,6 +20,11 @@ public sealed partial class ReplicaActor
         {
             _linkProblems = changed.Problems;
             UpdatePeerProblems();
+        }
+        else if (message is LinkEvent.SilencesChanged silent && _state is not null)
+        {
+            _silences = silent.Silences;
+            Publish([]);
         }
         else if (message is ReplicaMessage.SetUnloggedFencing unlogged && _state is not null)
         {

@@ -264,6 +264,10 @@ public sealed record ReplicaState
     /// <summary>True if the engine has reported no quorum since this node's last epoch.</summary>
     public bool WasInMinority { get; init; }
 
+    /// <summary>True if an administrator has asked to end maintenance mode since the last epoch ended. That change
+    /// needs an epoch, so maintenance mode no longer prevents the fencing that an epoch needs.</summary>
+    public bool IsResuming { get; init; }
+
     /// <summary>The state of the log storage. Invariant: the node's promise counts toward a majority only while it is
     /// <see cref="DiskState.Sound"/>, and the node promises nothing while it is
     /// <see cref="DiskState.Failed"/>.</summary>

@@ -49,6 +49,10 @@ internal sealed record StatusReply
     /// <summary>The total number of nodes.</summary>
     public int NodesTotal { get; init; }
 
+    /// <summary>How long a node may be silent before it counts as failed: lost-after, or corosync's token and consensus
+    /// timeouts. Null while it is unknown.</summary>
+    public long? LostAfterMs { get; init; }
+
     /// <summary>A description of the latest transition's progress.</summary>
     public required string Transition { get; init; }
 
@@ -77,6 +81,10 @@ internal sealed record NodeReply
 
     /// <summary>The ha version that the node runs; empty if unknown.</summary>
     public string Version { get; init; } = "";
+
+    /// <summary>The node's longest silence in the last 24 hours that ended in time, as the responding daemon saw it.
+    /// Null if there was none, and with corosync.</summary>
+    public long? LongestSilenceMs { get; init; }
 }
 
 /// <summary>A resource in <c>ha status</c>, with its group members or clone instances.</summary>

@@ -27,7 +27,7 @@ internal static class StatusView
             .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
         var attention = Attention(view, plan).Concat(ResourceNotes.Attention(cib, plan, now)).ToList();
         var nodes = NodesOf(view, plan, coordinator, local)
-            .ConvertAll(node => HostNotes.WithRecentFencing(node, cib, now));
+            .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view));
         return new StatusReply
         {
             Cluster = cib.Configuration.ClusterName,
@@ -42,6 +42,7 @@ internal static class StatusView
             Nodes = nodes,
             NodesOnline = CountOnline(view, nodes),
             NodesTotal = nodes.Count,
+            LostAfterMs = Milliseconds(view.DetectionTime),
             Resources = resources,
             Databases = view.IsActive && DatabaseView.All(cib).SelectMany(
                 one => one.Servers()).ToList() is [_, ..] servers
@@ -52,6 +53,11 @@ internal static class StatusView
             Token = TokenOf(view, local),
         };
     }
+
+    private static NodeReply WithSilence(NodeReply node, ReplicaView view) =>
+        node with { LongestSilenceMs = Milliseconds(view.SilenceOf(node.Name).Longest) };
+
+    private static long? Milliseconds(TimeSpan time) => time > TimeSpan.Zero ? (long)time.TotalMilliseconds : null;
 
     // The responding node counts itself even if the committed state predates the start of its daemon.
     private static int CountOnline(ReplicaView view, List<NodeReply> nodes)

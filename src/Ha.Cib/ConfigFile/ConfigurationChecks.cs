@@ -24,6 +24,7 @@ internal static class ConfigurationChecks
         ExposureChecks.Check(configuration, diagnostics);
         SiteChecks.Check(configuration, diagnostics);
         CheckShutdownLock(configuration, diagnostics);
+        LostAfterChecks.Check(configuration, diagnostics);
         if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {

@@ -100,7 +100,10 @@ public static class PropertyCatalog
         new(ClusterTimeZone.Option, ValueKind.Text, "", "Time zone for dates and times in rules, such as Europe/Berlin (default: the time zone of the nodes)"),
         new("cluster-delay", ValueKind.Duration, "60s", "In Pacemaker, the extra time to wait for the result of an operation on another node; has no effect"),
         new("transition-delay", ValueKind.Duration, "0", "In Pacemaker, the time to wait for further events before the scheduler runs; has no effect"),
-        new("dc-deadtime", ValueKind.Duration, "10s", "When the cluster starts or regains quorum, how long to wait for the remaining nodes to join before fencing them"),
+        new(LostAfterOption.Name, ValueKind.Duration, "", "How long a node may be silent before it counts as failed, from 150ms to 2m. Without this option, the value "
+            + "in nodes.conf applies, which is 8s in a new cluster. With corosync, corosync.conf decides instead"),
+        new("dc-deadtime", ValueKind.Duration, "10s", "When the cluster starts or regains quorum, how long to wait for the remaining nodes to join before fencing them. "
+            + "The default is twice lost-after if that is longer"),
         new("election-timeout", ValueKind.Duration, "2m", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
         new("shutdown-escalation", ValueKind.Duration, "20m", "In Pacemaker, the time limit for the clean shutdown of a node; has no effect (see leave-timeout in node.conf)"),
         new("join-integration-timeout", ValueKind.Duration, "3m", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),

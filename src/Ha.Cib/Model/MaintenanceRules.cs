@@ -24,6 +24,10 @@ public static class MaintenanceRules
         return BooleanText.IsTrue(maintenance) || BooleanText.IsFalse(managed);
     }
 
+    /// <summary>Returns true if the change ends the maintenance mode of the whole cluster.</summary>
+    public static bool IsResume(CibChange change) =>
+        change is CibChange.SetProperty { Name: "maintenance-mode" } set && !BooleanText.IsTrue(set.Value);
+
     /// <summary>Returns true if the node or the whole cluster is in maintenance mode.</summary>
     public static bool IsNodeInMaintenance(Cib cib, string node) =>
         BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))

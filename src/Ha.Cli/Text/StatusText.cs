@@ -77,6 +77,22 @@ internal static class StatusText
             var note = string.Join("; ", new[] { node.Coordinator ? "* coordinator" : "", node.Note }.Where(part => part.Length > 0));
             text.Append($"{SymbolOf(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,9}  {note}".TrimEnd()).Append('\n');
         }
+
+        AppendSilences(text, status);
+    }
+
+    private static void AppendSilences(StringBuilder text, StatusReply status)
+    {
+        if (status.LostAfterMs is not { } limit || status.NodesTotal < 2)
+        {
+            return;
+        }
+
+        var silences = status.Nodes.Where(node => node.LongestSilenceMs is not null)
+            .Select(node => string.Create(CultureInfo.InvariantCulture, $"{node.Name} {node.LongestSilenceMs / 1000.0:0.0} s"))
+            .ToList();
+        text.Append(CultureInfo.InvariantCulture, $"  A node counts as failed after {limit / 1000.0:0.##} s of silence (lost-after).");
+        text.Append(silences.Count == 0 ? "\n" : $" Longest in the last 24 hours: {string.Join(", ", silences)}.\n");
     }
 
     private static void AppendResources(StringBuilder text, StatusReply status)

@@ -18,6 +18,7 @@ public static class EngineCodec
     private const byte NodesKind = 4;
     private const byte JoinAnnouncementKind = 5;
     private const byte AkkaFrameKind = 6;
+    private const byte PoweredOffKind = 7;
 
     /// <summary>Encodes a message.</summary>
     public static byte[] Encode(EngineMessage message)
@@ -62,6 +63,10 @@ public static class EngineCodec
                 Write(writer, frame.Call.Called);
                 writer.Number(frame.Call.Count).Number(frame.Number).Bytes(frame.Bytes);
                 break;
+            case EngineMessage.PoweredOff off:
+                Write(writer.Kind(PoweredOffKind), off.Daemon);
+                writer.Text(off.Devices);
+                break;
             case EngineMessage.Order order:
                 Write(writer.Kind(OrderKind), order.Ring);
                 Write(writer.Number(order.Number), order.Sender);
@@ -85,6 +90,7 @@ public static class EngineCodec
             OrderKind => new EngineMessage.Order(
                 ReadRing(ref reader) ?? default, reader.Number(), ReadMember(ref reader), reader.Bytes()),
             NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader)),
+            PoweredOffKind => new EngineMessage.PoweredOff(ReadMember(ref reader), reader.Text()),
             JoinAnnouncementKind => new EngineMessage.JoinAnnouncement(
                 new JoinStatus(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
             AkkaFrameKind => new EngineMessage.AkkaFrame(

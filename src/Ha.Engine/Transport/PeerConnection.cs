@@ -20,7 +20,6 @@ internal sealed class PeerConnection(
 
     private static readonly TimeSpan s_shortestRetry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_longestRetry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_shortestStallLimit = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private readonly List<SendQueue> _open = [];
@@ -42,12 +41,8 @@ internal sealed class PeerConnection(
         }
     }
 
-    /// <summary>Returns how long sent data may stay unacknowledged before the connection is replaced.</summary>
-    /// <remarks>TCP doubles its retransmission interval, so a connection can stay silent for twice as long as an
-    /// interruption lasted. A new connection works as soon as the network does.</remarks>
-    public static TimeSpan StallLimit(TimeSpan lostAfter) =>
-        lostAfter <= s_shortestStallLimit ? lostAfter
-        : lostAfter / 3 > s_shortestStallLimit ? lostAfter / 3 : s_shortestStallLimit;
+    /// <summary>The failure detection time, from which the timeouts of new connections are derived.</summary>
+    public TimeSpan LostAfter { get; set; } = settings.LostAfter;
 
     /// <summary>Returns the state of the connections with this peer.</summary>
     public PeerLinks Links()
@@ -135,7 +130,7 @@ internal sealed class PeerConnection(
     private async Task ProbeHost(IPEndPoint address, int network, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(settings.LostAfter / 2);
+        limit.CancelAfter(LostAfter / 2);
         try
         {
             using var socket = NewSocket(address, network);
@@ -151,10 +146,12 @@ internal sealed class PeerConnection(
         }
     }
 
-    /// <summary>Keeps one network's connection open, reconnecting with exponential backoff.</summary>
+    /// <summary>Keeps one network's connection open, reconnecting with exponential backoff. The backoff begins only
+    /// when the peer counts as failed, so that a pause that ends in time is not prolonged by it.</summary>
     private async Task MaintainConnection(IPEndPoint address, int network, CancellationToken cancel)
     {
         var retry = s_shortestRetry;
+        long? closedAt = null;
         while (!cancel.IsCancellationRequested)
         {
             try
@@ -162,6 +159,7 @@ internal sealed class PeerConnection(
                 if (await RunConnection(address, network, cancel))
                 {
                     retry = s_shortestRetry;
+                    closedAt = TimeProvider.System.GetTimestamp();
                 }
             }
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException
@@ -184,7 +182,10 @@ internal sealed class PeerConnection(
                 return;
             }
 
-            retry = retry * 2 < s_longestRetry ? retry * 2 : s_longestRetry;
+            if (closedAt is not { } at || TimeProvider.System.GetElapsedTime(at) >= LostAfter)
+            {
+                retry = retry * 2 < s_longestRetry ? retry * 2 : s_longestRetry;
+            }
         }
     }
 
@@ -192,10 +193,10 @@ internal sealed class PeerConnection(
     private async Task<bool> RunConnection(IPEndPoint address, int network, CancellationToken cancel)
     {
         using var socket = NewSocket(address, network);
-        Handshake.Prepare(socket, StallLimit(settings.LostAfter));
+        Handshake.Prepare(socket, EngineTiming.StallLimit(LostAfter));
         Handshake.LimitSegmentSize(socket);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(Handshake.ConnectTimeoutAmong(settings.Peers.Count, StallLimit(settings.LostAfter)));
+        limit.CancelAfter(Handshake.ConnectTimeoutAmong(settings.Peers.Count, EngineTiming.StallLimit(LostAfter)));
         await socket.ConnectAsync(address, limit.Token);
         limit.CancelAfter(Handshake.TimeoutAmong(settings.Peers.Count));
         await using var stream = new SslStream(new NetworkStream(socket));

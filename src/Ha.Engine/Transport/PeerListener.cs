@@ -29,6 +29,9 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
     private volatile HashSet<IPAddress> _known = [];
     private volatile HashSet<uint> _nodes = [];
 
+    /// <summary>The failure detection time, which limits the silence on new connections.</summary>
+    public TimeSpan LostAfter { get; set; } = settings.LostAfter;
+
     /// <summary>Called with a node's ID when that node has connected and authenticated.</summary>
     public Action<uint> OnPeerConnected { get; set; } = static _ => { };
 
@@ -113,7 +116,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         try
         {
             using var owned = socket;
-            Handshake.Prepare(socket, settings.LostAfter);
+            Handshake.Prepare(socket, LostAfter);
             var from = ((IPEndPoint)socket.RemoteEndPoint!).Address;
             await using var stream = new SslStream(new NetworkStream(socket));
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);

@@ -48,6 +48,7 @@ internal sealed class TlsMesh : IAsyncDisposable
         var isReaddressed = settings.Listen != _settings.Listen;
         _settings = settings;
         _listener.SetPeers(settings.Peers);
+        _listener.LostAfter = settings.LostAfter;
         _listener.Open(settings.Listen, _ended.Token);
         lock (_outbound)
         {
@@ -60,6 +61,11 @@ internal sealed class TlsMesh : IAsyncDisposable
                 // Keep the old connections open briefly, so that a removed node still receives the new node list.
                 called.End.CancelAfter(Handshake.Timeout);
                 _outbound.Remove(node);
+            }
+
+            foreach (var kept in _outbound.Values)
+            {
+                kept.Connection.LostAfter = settings.LostAfter;
             }
 
             foreach (var peer in settings.Peers.Where(peer => !_outbound.ContainsKey(peer.Node)))

@@ -24,6 +24,8 @@ namespace Ha.Engine.Views;
 /// them failed before reading their waiting heartbeats.</para>
 /// <para>A host whose kernel responds stays in the view's host list after its daemon exits, so a daemon restart is not
 /// treated as a host failure. A host whose daemon hangs is dropped after a longer timeout, so that it is fenced.</para>
+/// <para>A silent peer whose fence device reports it as powered off counts as failed at once; see
+/// <see cref="SilenceRules"/>.</para>
 /// <para>A refused connection shows that a host is up only if its last known daemon closed its connections in an
 /// orderly way. A firewall, or another machine at the same address, also sends TCP resets, and would delay the
 /// failover.</para>
@@ -67,6 +69,10 @@ public static class ViewMachine
                 config, state, OrderMachine.OnOrderRequest(state, received.From, request, effects), now, effects),
             ViewInput.Received { Message: EngineMessage.Order order } received => EvaluateIfBroken(
                 config, state, OrderMachine.OnOrder(state, received.From, order, effects), now, effects),
+            ViewInput.Received { Message: EngineMessage.PoweredOff off } =>
+                Evaluate(config, SilenceRules.OnPoweredOff(config, state, off, now), now, effects),
+            ViewInput.ReportedOff off =>
+                Evaluate(config, SilenceRules.OnReportedOff(config, state, off, now, effects), now, effects),
             ViewInput.Multicast multicast => OrderMachine.OnMulticast(state, multicast.Bytes, effects),
             ViewInput.MembersKnown known => Evaluate(config, state with { Members = known.Members }, now, effects),
             ViewInput.HostAnswered answered => OnHostProbeReply(config, state, answered, now, effects),
@@ -88,9 +94,10 @@ public static class ViewMachine
     public static TimeSpan DueAt(ViewConfig config, ViewState state)
     {
         var due = state.NextHeartbeatAt;
+        var suspectAfter = config.SuspectAfter(state.Nodes.Count);
         foreach (var (_, peer) in state.Peers)
         {
-            due = Earlier(state, due, peer.At + config.LostAfter);
+            due = Earlier(state, Earlier(state, due, peer.At + config.LostAfter), peer.At + suspectAfter);
         }
 
         due = state.DisagreesSince is { } since ? Earlier(state, due, since + config.AgreementTimeout) : due;
@@ -122,7 +129,14 @@ public static class ViewMachine
         {
             Peers = state.Peers.SetItem(node, new Peer(heartbeat, now)),
             Stalled = state.Stalled.Remove(node),
+            ReportedOff = state.ReportedOff.Remove(node),
         };
+        if (before?.Heartbeat.Sender == heartbeat.Sender && SilenceRules.IsGap(config, now - before.At))
+        {
+            updated = SilenceRules.WithNearMiss(updated, node, now - before.At, now);
+            return Evaluate(config, OrderMachine.CheckCount(updated, heartbeat), now, effects);
+        }
+
         var next = OrderMachine.CheckCount(updated, heartbeat);
         return before is not null && before.Heartbeat.HasSameContent(heartbeat) && next.Broken == state.Broken
             ? next : Evaluate(config, next, now, effects);
@@ -143,7 +157,11 @@ public static class ViewMachine
             return state;
         }
 
-        var next = state with { Alive = state.Alive.SetItem(answered.Node, now) };
+        var next = state with
+        {
+            Alive = state.Alive.SetItem(answered.Node, now),
+            ReportedOff = state.ReportedOff.Remove(answered.Node),
+        };
         return state.Alive.ContainsKey(answered.Node) ? next : Evaluate(config, next, now, effects);
     }
 
@@ -202,6 +220,7 @@ public static class ViewMachine
             Stalled = state.Stalled.ToImmutableSortedDictionary(
                 host => host.Key, host => NotAfter(host.Value + late, now)),
         };
+        next = SilenceRules.IsGap(config, late) ? SilenceRules.WithNearMiss(next, state.Self.NodeId, late, now) : next;
         return Evaluate(config, next, now, effects);
     }
 
@@ -224,6 +243,8 @@ public static class ViewMachine
             DisagreesSince = isAgreed ? null : state.DisagreesSince ?? now,
             EvaluatedAt = now,
         };
+        state = SilenceRules.Publish(config, state, now, effects);
+
         // Choose a leader once all peers report the same two-way contacts, or once they have disagreed for too long. A
         // newly started engine waits briefly for peers before it forms a view alone.
         var isReady = isAgreed ? state.View is not null || mutual.Count > 1 || state.Nodes.Count == 1
@@ -341,7 +362,8 @@ public static class ViewMachine
 
             // A silent peer may have a hung daemon or a failed host. Probe the host's kernel to distinguish the two.
             if (isDue && !(state.Peers.TryGetValue(node.NodeId, out var peer) && state.IsMutual(peer)
-                && now - peer.At < config.ProbeAfter) && !HasJustAnswered(config, state, node.NodeId, now))
+                && now - peer.At < config.ProbeAfter(state.Nodes.Count))
+                && !HasJustAnswered(config, state, node.NodeId, now))
             {
                 effects.Add(new ViewEffect.ProbeHost(node.NodeId));
             }

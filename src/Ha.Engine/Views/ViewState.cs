@@ -15,13 +15,17 @@ public sealed record ViewConfig(TimeSpan HeartbeatInterval, TimeSpan LostAfter)
     /// such as one broken link.</summary>
     public TimeSpan AgreementTimeout => HeartbeatInterval * 1.5;
 
-    /// <summary>How long a peer may be silent before its host is probed. The result then arrives before the peer is
-    /// considered failed.</summary>
-    public TimeSpan ProbeAfter => LostAfter / 2;
+    /// <summary>Returns how long a peer may be silent before its fence device is asked for its power status.</summary>
+    public TimeSpan SuspectAfter(int nodes) => EngineTiming.SuspectAfter(HeartbeatInterval, nodes);
 
-    /// <summary>How long a daemon may hang before its host is considered failed too, because its resources may be hung
-    /// as well. A daemon that has exited is restarted automatically, and this limit does not apply to it.</summary>
-    public TimeSpan StalledAfter => LostAfter * 5;
+    /// <summary>Returns how long a peer may be silent before its host is probed. The result then arrives before the
+    /// peer is considered failed, also if a fence device wrongly reports it as off.</summary>
+    public TimeSpan ProbeAfter(int nodes) =>
+        TimeSpan.FromTicks(Math.Min(LostAfter.Ticks / 2, (SuspectAfter(nodes) - HeartbeatInterval).Ticks));
+
+    /// <summary>How long a daemon may hang before its host is considered failed too. A daemon that has exited is
+    /// restarted automatically, and this limit does not apply to it.</summary>
+    public TimeSpan StalledAfter => EngineTiming.HungDaemonLimit(LostAfter);
 
     /// <summary>The minimum interval between views that are created to repair message loss, so that a lossy link does
     /// not keep the cluster busy.</summary>
@@ -60,6 +64,17 @@ public sealed record ViewState
     /// <summary>The time of the last heartbeat of each daemon that went silent without exiting.</summary>
     public ImmutableSortedDictionary<uint, TimeSpan> Stalled { get; init; } =
         ImmutableSortedDictionary<uint, TimeSpan>.Empty;
+
+    /// <summary>The recent silences that ended in time. For each node, later ones are shorter.</summary>
+    public ValueList<NearMiss> NearMisses { get; init; } = [];
+
+    /// <summary>The fence devices that have reported a host as powered off, by node ID. An entry is removed when the
+    /// host answers.</summary>
+    public ImmutableSortedDictionary<uint, string> ReportedOff { get; init; } =
+        ImmutableSortedDictionary<uint, string>.Empty;
+
+    /// <summary>The silences that were last published.</summary>
+    public ValueList<PeerSilence> Silences { get; init; } = [];
 
     /// <summary>The peers with which the contact broke recently, by node ID; see <see cref="FlapRules"/>.</summary>
     public ImmutableSortedDictionary<uint, Flap> Flaps { get; init; } = ImmutableSortedDictionary<uint, Flap>.Empty;
@@ -145,6 +160,9 @@ public sealed record ViewState
 /// <param name="At">The time when it was received.</param>
 public sealed record Peer(EngineMessage.Heartbeat Heartbeat, TimeSpan At);
 
+/// <summary>A silence of a node that ended before the node counted as failed.</summary>
+public sealed record NearMiss(uint Node, TimeSpan Length, TimeSpan EndedAt);
+
 /// <summary>An input to <see cref="ViewMachine"/>.</summary>
 public abstract record ViewInput
 {
@@ -167,6 +185,10 @@ public abstract record ViewInput
     /// <summary>A peer's host closed all of that daemon's connections, so the daemon has exited and the host is
     /// up.</summary>
     public sealed record DaemonExited(LinkMember Daemon) : ViewInput;
+
+    /// <summary>This node has asked fence devices about a silent peer; see
+    /// <see cref="IClusterLink.ReportPoweredOff"/>.</summary>
+    public sealed record ReportedOff(string Node, long SilentAfter, string Devices) : ViewInput;
 
     /// <summary>The local replica submits a message for all members.</summary>
     public sealed record Multicast(ReadOnlyMemory<byte> Bytes) : ViewInput;

@@ -9,6 +9,7 @@ using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
 using Ha.Node.Hosts;
 using Ha.Node.Settings;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Commands;
 
@@ -16,10 +17,10 @@ namespace Ha.Node.Commands;
 /// engine. Both can be repeated with the same arguments.</summary>
 internal static class ClusterCommands
 {
-    public static void AddTo(RootCommand root) => root.Add(new Command("cluster", "Create, join, stop, restore or dissolve a cluster")
+    public static void AddTo(RootCommand root) => root.Add(new Command("cluster", "Create, join, change, stop, restore or dissolve a cluster")
     {
         Make(), Join(), StopCommands.Stop(), RotateKeyCommand.Create(), LeaveCommand.Create(), StopCommands.Dissolve(),
-        RecoverCommand.Create(), ClusterRestoreCommand.Create(),
+        RecoverCommand.Create(), ClusterRestoreCommand.Create(), LostAfterSetting.Set(),
     });
 
     /// <summary>Creates the --config option, the path of node.conf.</summary>
@@ -123,10 +124,10 @@ internal static class ClusterCommands
             Description = $"Use this TCP port between the nodes (default: {NodeList.DefaultPort})",
             DefaultValueFactory = _ => NodeList.DefaultPort,
         };
-        var (config, dryRun) = (Config(), Arguments.DryRun());
+        var (lostAfter, config, dryRun) = (LostAfterSetting.Option(), Config(), Arguments.DryRun());
         var command = new Command("make", "Create a cluster on this host, and print the join commands for the others")
         {
-            nodes, port, config, dryRun,
+            nodes, port, lostAfter, config, dryRun,
         };
         command.SetAction(async (parsed, cancel) =>
         {
@@ -138,20 +139,31 @@ internal static class ClusterCommands
             }
 
             var (read, error) = NodeArgument.ParseAll(parsed.GetValue(nodes) ?? []);
+            var (silence, note) = LostAfterSetting.ForNewCluster(
+                parsed.GetValue(lostAfter), new HostReader().Read(NodeSettings.CorosyncFile), read.Count);
             var list = new NodeList
             {
                 Port = parsed.GetValue(port),
                 LastId = (uint)read.Count,
                 Nodes = read.Select((node, index) => node with { Id = (uint)index + 1 }).ToValueList(),
-            };
-            error = error.Length > 0 ? error : NodeListChecks.FirstErrorOfNew(list);
-            return error.Length > 0 ? call.Fail(ExitCode.Usage, error)
-                : new PeerClient(settings).ReadNodes() is { } existing && IsSame(existing, list)
-                    && existing.Nodes.Any(node => node.Name == settings.Name)
-                ? await MakeAgain(call, settings, existing, parsed.GetValue(dryRun), cancel)
-                : await Make(
-                    call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath, list, parsed.GetValue(dryRun),
-                    cancel);
+            }.WithLostAfter(silence ?? LostAfterOption.Default);
+            error = error.Length > 0 ? error : silence is null ? note : NodeListChecks.FirstErrorOfNew(list);
+            if (error.Length > 0)
+            {
+                return call.Fail(ExitCode.Usage, error);
+            }
+
+            if (new PeerClient(settings).ReadNodes() is not { } existing || !IsSame(existing, list)
+                || existing.Nodes.All(node => node.Name != settings.Name))
+            {
+                return await Make(
+                    call, settings, parsed.GetValue(config) ?? NodeFile.DefaultPath, (list, note),
+                    parsed.GetValue(dryRun), cancel);
+            }
+
+            return parsed.GetValue(lostAfter) is { } asked && existing.LostAfter != list.LostAfter
+                ? call.Fail(ExitCode.Refused, $"This cluster already exists, with another lost-after. To change that, run 'ha cluster set lost-after {asked}'.")
+                : await MakeAgain(call, settings, existing, parsed.GetValue(dryRun), cancel);
         });
         return command;
     }
@@ -183,8 +195,10 @@ internal static class ClusterCommands
     }
 
     private static async Task<int> Make(
-        Invocation call, NodeSettings settings, string config, NodeList list, bool isDryRun, CancellationToken cancel)
+        Invocation call, NodeSettings settings, string config, (NodeList List, string Note) wanted, bool isDryRun,
+        CancellationToken cancel)
     {
+        var (list, note) = wanted;
         var own = LocalAddresses.All();
         if (list.Nodes.FirstOrDefault(node => node.Addresses.Any(own.Contains))?.Name is not { } self)
         {
@@ -198,7 +212,7 @@ internal static class ClusterCommands
 
         if (isDryRun)
         {
-            return Unchanged(call, list, $"Would create a cluster of {SetupSteps.Describe(list.Nodes)}, with this host as {self}.");
+            return Unchanged(call, list, $"Would create a cluster of {SetupSteps.Describe(list.Nodes)}, with this host as {self}. {note}");
         }
 
         // A log that is kept from an earlier cluster must not override the new list, so the new list continues it.
@@ -221,6 +235,7 @@ internal static class ClusterCommands
         }
 
         call.Note($"Created a cluster of {SetupSteps.Describe(list.Nodes)}. This host is {self}. {await SetupSteps.StartDaemon(call, config, cancel)}");
+        call.Note(note);
         return Invite(
             call, settings with { Name = self }, list,
             list.Nodes.Where(node => node.Name != self).Select(node => (node, 0)));

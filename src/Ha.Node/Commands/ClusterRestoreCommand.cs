@@ -63,7 +63,8 @@ internal static class ClusterRestoreCommand
     private static (NodeList Old, NodeList New, string Self, string Error) NodesOf(Backup backup, string[] arguments)
     {
         var saved = backup.Files.FirstOrDefault(file => file is { Place: BackupLocation.Host, Name: "nodes.conf" });
-        var old = (saved is null ? null : NodesFile.Read("nodes.conf", saved.Bytes).List) ?? new NodeList();
+        var old = (saved is null ? null : NodesFile.Read("nodes.conf", saved.Bytes).List)
+            ?? new NodeList { LostAfter = LostAfterOption.Default };
         old = MemberList.Of(backup.Change.Configuration) is { } members
             ? old.With(members with
             {

@@ -78,8 +78,10 @@ internal static class FileCommands
 
             if (read is { HasErrors: false, Configuration: { } configuration } && !call.Json)
             {
-                var isEmbedded = AgentInspection.SettingsIn(NodeFile.DefaultPath).IsEmbedded;
-                FencingAdvice.Of(configuration, isEmbedded).ToList().ForEach(advice => call.Note($"Advice: {advice}"));
+                var settings = AgentInspection.SettingsIn(NodeFile.DefaultPath);
+                LostAfterSetting.Advice(configuration, settings)
+                    .Concat(FencingAdvice.Of(configuration, settings.IsEmbedded))
+                    .ToList().ForEach(advice => call.Note($"Advice: {advice}"));
             }
 
             Report(call, path, read, always: true);

@@ -53,10 +53,23 @@ internal sealed partial class NodeHost
         }
     }
 
-    private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome) =>
-        change is CibChange.ConfirmOff off && !View.IsActive && outcome is ChangeOutcome.Fail { IsLate: true } late
-            ? late with { Reason = $"Your confirmation that {off.Node} is powered off is stored on this node, but the cluster still has no quorum. Run 'ha status' for the next step." }
+    private ChangeOutcome Explained(CibChange change, ChangeOutcome outcome)
+    {
+        if (View.IsActive || outcome is not ChangeOutcome.Fail { IsLate: true } late)
+        {
+            return outcome;
+        }
+
+        if (change is CibChange.ConfirmOff off)
+        {
+            return late with { Reason = $"Your confirmation that {off.Node} is powered off is stored on this node, but the cluster still has no quorum. Run 'ha status' for the next step." };
+        }
+
+        return MaintenanceRules.IsResume(change) && View.UnloggedFencing is [.., var fencing]
+            && fencing.State != FencingState.Succeeded
+            ? late with { Reason = $"Maintenance mode is still on, because the fencing of {fencing.Target} has not succeeded yet. The fencing continues. When 'ha status' shows quorum, run 'ha resume' again." }
             : outcome;
+    }
 
     // The confirmed node may have continued alone while this one was down. These changes precede every promotion in
     // the log, because a promotion needs the results of probes first.

@@ -67,6 +67,10 @@ internal static class ClusterMetrics
     public static readonly Metric FencingFailing = new(
         "ha.fencing.failing", "1 if the last attempt to fence the node failed and the node has not rejoined the cluster");
 
+    public static readonly Metric LostAfter = new("ha.lost_after", "How long a node may be silent before it counts as failed, in seconds", "s");
+    public static readonly Metric LongestSilence = new(
+        "ha.node.longest_silence", "The node's longest silence in the last 24 hours that ended in time, in seconds; 0 if there was none", "s");
+
     public static readonly Metric PeerProblem = new(
         "ha.peer.problem", "One series per current problem between this node and another cluster node, such as a broken redundant network link; the metric's value is always 1");
 

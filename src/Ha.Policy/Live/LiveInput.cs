@@ -12,8 +12,8 @@ namespace Ha.Policy.Live;
 internal static class LiveInput
 {
     /// <summary>How many seconds a node may stay in the membership without its daemon before it counts as failed. This
-    /// is long enough for a daemon restart, which stops no resources.</summary>
-    public const int DaemonGraceSeconds = 20;
+    /// is the least; a node's <see cref="DaemonGraceReport"/> can ask for more.</summary>
+    public const int DaemonGraceSeconds = DaemonGraceReport.DefaultSeconds;
 
     private const string Shutdown = "shutdown";
     private const string StartupProbes = "enable-startup-probes";
@@ -113,7 +113,7 @@ internal static class LiveInput
     /// the node is not a member.</summary>
     public static long? GraceEndsAt(NodeState state) =>
         state is { IsMember: true, IsProcessUp: not true, Expected: "member", ProcessSince: > 0 }
-            ? state.ProcessSince + DaemonGraceSeconds
+            ? state.ProcessSince + DaemonGraceReport.SecondsOf(state)
             : null;
 
     /// <summary>Returns the Unix time from which a node that shut down cleanly or was fenced counts as offline,

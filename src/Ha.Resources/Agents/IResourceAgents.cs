@@ -100,6 +100,10 @@ public sealed record FenceRequest
 
     /// <summary>The time after which the agent is killed.</summary>
     public required TimeSpan Timeout { get; init; }
+
+    /// <summary>True to fail without contacting the device unless the agent's metadata shows that it reads and switches
+    /// power.</summary>
+    public bool NeedsPowerSwitch { get; init; }
 }
 
 /// <summary>The result of one call of a fence agent.</summary>
@@ -107,11 +111,19 @@ public sealed record FenceRequest
 /// <param name="Text">The agent's message or a description of the error, sanitized for printing.</param>
 /// <param name="Output">Up to 64 KiB of the agent's standard output.</param>
 /// <param name="Took">How long the agent ran.</param>
-public sealed record FenceResult(bool Succeeded, string Text, string Output, TimeSpan Took);
+public sealed record FenceResult(bool Succeeded, string Text, string Output, TimeSpan Took)
+{
+    /// <summary>The <see cref="Text"/> of a status query whose target is powered off.</summary>
+    public const string Off = "off";
+
+    /// <summary>True if a status query has found its target powered off.</summary>
+    public bool IsOff => Succeeded && Text == Off;
+}
 
 /// <summary>Runs fence agents on a host.</summary>
 public interface IFenceAgents
 {
-    /// <summary>Runs one action. Errors are reported in the result; only cancellation throws.</summary>
+    /// <summary>Runs one action. Errors are reported in the result. Cancellation ends the agent, which fails the action
+    /// or throws.</summary>
     Task<FenceResult> Run(FenceRequest request, CancellationToken cancel);
 }

@@ -35,13 +35,19 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
                 : new FenceResult(true, "", "", TimeSpan.Zero);
         }
 
+        if (request.NeedsPowerSwitch
+            && await LoadCapabilities(request.Agent, request.Timeout, cancel) is not { IsPowerSwitch: true })
+        {
+            return new FenceResult(false, $"{request.Agent.Type} does not offer the actions status, on, off and reboot", "", TimeSpan.Zero);
+        }
+
         // Try the action before fetching the agent's metadata, which would delay fencing by about a second. The
         // metadata is fetched only if the attempt fails.
         var known = CachedCapabilities(request.Agent);
         var result = await Call(AdaptAction(request, known), known, cancel);
         var left = request.Timeout - result.Took;
         if (result.Succeeded || known is not null || request.Target.Length == 0 || left <= TimeSpan.Zero
-            || await LoadCapabilities(request.Agent, left, cancel) is not { } learned)
+            || cancel.IsCancellationRequested || await LoadCapabilities(request.Agent, left, cancel) is not { } learned)
         {
             return result;
         }
@@ -102,7 +108,7 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
                 false, $"timed out after {request.Timeout.TotalSeconds:0.###} s", end.Output, end.Took),
             { Signal: not 0 } => new FenceResult(false, $"the fence agent was killed by signal {end.Signal}", end.Output, end.Took),
             { ExitCode: 0 } => new FenceResult(true, message, end.Output, end.Took),
-            { ExitCode: 2 } when request.Action is "status" or "monitor" => new FenceResult(true, "off", end.Output, end.Took),
+            { ExitCode: 2 } when request.Action is "status" or "monitor" => new FenceResult(true, FenceResult.Off, end.Output, end.Took),
             _ => new FenceResult(
                 false, message.Length > 0 ? message : $"the fence agent exited with status {end.ExitCode}", end.Output, end.Took),
         };
@@ -179,7 +185,12 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
         var names = metadata.Parameters.Select(parameter => parameter.Name).ToList();
         var learned = new Capabilities(
             metadata.Actions.Any(action => action.Name == "reboot"),
-            names.Contains("plug") ? "plug" : names.Contains("port") ? "port" : names.Count > 0 ? "" : null);
+            names.Contains("plug") ? "plug" : names.Contains("port") ? "port" : names.Count > 0 ? "" : null)
+        {
+            // Agents for switch ports and disks have no reboot action.
+            IsPowerSwitch = ((string[])["status", "on", "off", "reboot"]).All(
+                name => metadata.Actions.Any(action => action.Name == name)),
+        };
         lock (_gate)
         {
             _known[agent.Type] = learned;
@@ -240,5 +251,8 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
     /// <param name="CanReboot">True if it has a reboot action.</param>
     /// <param name="Plug">The parameter that selects the target ("plug" or "port"); empty if it has neither, and null
     /// if it lists no parameters.</param>
-    private sealed record Capabilities(bool CanReboot, string? Plug);
+    private sealed record Capabilities(bool CanReboot, string? Plug)
+    {
+        public bool IsPowerSwitch { get; init; }
+    }
 }

@@ -42,13 +42,6 @@ public static class WatchdogChecks
             _ => view.SinceActive < timeout,
         };
 
-    /// <summary>Returns the shortest time to reset that a node may promise. While the engine waits for a failed member,
-    /// no heartbeat is acknowledged, and the healthy nodes must keep feeding their watchdogs.</summary>
-    /// <param name="timeout">The watchdog timeout.</param>
-    /// <param name="detectionTime">The engine's failure detection time.</param>
-    public static TimeSpan ShortestPromise(TimeSpan timeout, TimeSpan detectionTime) =>
-        timeout + WatchdogPromise.MinHeadroom + TimeSpan.FromSeconds(Math.Ceiling(detectionTime.TotalSeconds * 1.5));
-
     /// <summary>True if a watchdog that is fed now would still reset the host, with a safety margin, before other nodes
     /// assume that it has.</summary>
     /// <param name="promise">The time after the last confirmed contact at which other nodes assume the reset.</param>

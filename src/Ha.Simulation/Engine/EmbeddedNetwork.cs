@@ -61,7 +61,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <summary>The node list of each host; null if all hosts are permanent members.</summary>
     public SimulatedNodeLists? Lists { get; set; }
 
-    private ViewConfig Config => new(Faults.DetectionTime / HeartbeatsUntilLost, Faults.DetectionTime);
+    private ViewConfig Config =>
+        new(Faults.Heartbeat ?? Faults.DetectionTime / HeartbeatsUntilLost, Faults.DetectionTime);
 
     /// <inheritdoc/>
     public void StartEngine(uint node)
@@ -207,6 +208,15 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
 
         Step(host, new ViewInput.Multicast(message));
         return SendOutcome.Sent;
+    }
+
+    /// <inheritdoc/>
+    public void ReportPoweredOff(SimulatedLink link, string node, long silentAfter, string devices)
+    {
+        if (HostOf(link.Self.NodeId) is var host && ReferenceEquals(host.Link, link))
+        {
+            Step(host, new ViewInput.ReportedOff(node, silentAfter, devices));
+        }
     }
 
     internal void OnNodesChanged(uint node)

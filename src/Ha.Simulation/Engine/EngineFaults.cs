@@ -10,6 +10,10 @@ public sealed record EngineFaults
     /// <summary>How long the engine takes to detect a lost member (corosync's token plus consensus timeouts).</summary>
     public TimeSpan DetectionTime { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>The embedded engine's heartbeat interval. Null is a fifth of the detection time, which is cheaper to
+    /// simulate than the real 200 ms.</summary>
+    public TimeSpan? Heartbeat { get; init; }
+
     /// <summary>The maximum time for which corosync rejects messages after a membership change (a new ring), while its
     /// services synchronize.</summary>
     public TimeSpan LongestSync { get; init; } = TimeSpan.FromMilliseconds(50);

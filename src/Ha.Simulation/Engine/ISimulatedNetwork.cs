@@ -59,6 +59,11 @@ public interface ISimulatedNetwork
     /// <summary>Called when a daemon closes its link or dies.</summary>
     void Closed(SimulatedLink link);
 
+    /// <summary>Passes on a daemon's report that a silent host is off. corosync has no use for it.</summary>
+    void ReportPoweredOff(SimulatedLink link, string node, long silentAfter, string devices)
+    {
+    }
+
     /// <summary>Multicasts a daemon's message to all members.</summary>
     SendOutcome Send(SimulatedLink link, ReadOnlyMemory<byte> message);
 }

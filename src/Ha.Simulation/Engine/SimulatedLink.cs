@@ -43,5 +43,9 @@ public sealed class SimulatedLink : IClusterLink
     /// <inheritdoc/>
     public SendOutcome Multicast(ReadOnlyMemory<byte> message) => _network.Send(this, message);
 
+    /// <inheritdoc/>
+    public void ReportPoweredOff(string node, long silentAfter, string devices) =>
+        _network.ReportPoweredOff(this, node, silentAfter, devices);
+
     internal void Deliver(LinkEvent happened) => _onEvent?.Invoke(happened);
 }

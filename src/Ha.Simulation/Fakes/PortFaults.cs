@@ -67,6 +67,9 @@ public sealed record FencingFaults
     /// <summary>The maximum time between the power cut and the agent's report.</summary>
     public TimeSpan LateReport { get; init; }
 
+    /// <summary>A host that the device reports as off even while it runs; empty for none.</summary>
+    public string ReportsOff { get; init; } = "";
+
     /// <summary>True if the device completes a request even after the requesting daemon has died or canceled
     /// it.</summary>
     public bool IgnoresCancellation { get; init; }

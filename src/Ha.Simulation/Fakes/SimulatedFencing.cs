@@ -22,7 +22,8 @@ internal sealed class SimulatedFencing(
         if (request.Action == "status")
         {
             await scheduler.Delay(s_statusTime, CancellationToken.None);
-            return new FenceResult(!now.IsDead, power.IsOn(request.Target) ? "" : "off", "", s_statusTime);
+            var isOn = power.IsOn(request.Target) && now.ReportsOff != request.Target;
+            return new FenceResult(!now.IsDead, isOn ? "" : FenceResult.Off, "", s_statusTime);
         }
 
         var isCut = request.Action is "off" or "reboot";
@@ -31,11 +32,28 @@ internal sealed class SimulatedFencing(
             power.FencingBegins(host, request);
         }
 
+        // A canceled agent ends at once, whatever its device goes on to do.
+        var ended = new TaskCompletionSource<FenceResult>();
+        using var killed = cancel.Register(() => scheduler.After(
+            TimeSpan.Zero, () => ended.TrySetResult(new FenceResult(false, "cancelled", "", now.Delay))));
+        _ = Switch(request, now, ended, cancel);
+        var result = await ended.Task;
+        if (isCut)
+        {
+            power.FencingEnds(host, request, result);
+        }
+
+        return result;
+    }
+
+    private async Task Switch(
+        FenceRequest request, FencingFaults now, TaskCompletionSource<FenceResult> ended, CancellationToken cancel)
+    {
         var fails = random.Next(100) < now.FailPercent || now.IsDead;
         var cutsAllTheSame = random.Next(3) == 0 && !now.IsDead;
         await scheduler.Delay(TimeSpan.FromMilliseconds(50 + random.Next(100)) + now.Delay, CancellationToken.None);
         var isGone = cancel.IsCancellationRequested;
-        if (isCut && (!isGone || now.IgnoresCancellation) && (!fails || cutsAllTheSame))
+        if (request.Action is "off" or "reboot" && (!isGone || now.IgnoresCancellation) && (!fails || cutsAllTheSame))
         {
             power.Cut(host, request);
         }
@@ -45,15 +63,11 @@ internal sealed class SimulatedFencing(
         }
 
         await scheduler.Delay(now.LateReport * random.NextDouble(), CancellationToken.None);
-        var result = cancel.IsCancellationRequested ? new FenceResult(false, "cancelled", "", now.Delay)
-            : fails ? new FenceResult(false, now.IsDead ? "the device is not responding" : "the relay is stuck", "", now.Delay)
-            : new FenceResult(true, "", "", now.Delay);
-        if (isCut)
+        if (!cancel.IsCancellationRequested)
         {
-            power.FencingEnds(host, request, result);
+            var error = now.IsDead ? "the device is not responding" : "the relay is stuck";
+            ended.SetResult(new FenceResult(!fails, fails ? error : "", "", now.Delay));
         }
-
-        return result;
     }
 
     // The agent runs on this host, so it outlives the daemon but not the host's power.

@@ -22,7 +22,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
     private readonly Dictionary<(string By, string Target), TimeSpan> _due = [];
     private readonly List<(TimeSpan At, string Target)> _splitKills = [];
     private readonly Dictionary<(string By, string Target), string?> _asked = [];
-    private readonly HashSet<(string By, int Program, string Request)> _done = [];
+    private readonly HashSet<(string By, int Program, string Request, string Device)> _done = [];
 
     // For each fencing request, true if it began while FencingFaults.IgnoresCancellation was set. The device then cuts
     // the power even if the requesting node has died.
@@ -74,7 +74,7 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
 
         var asked = by.View is not { IsActive: true } ? null : by.View.Cib.Status.Fencing.FirstOrDefault(record =>
             record.Target == request.Target && record.State == FencingState.Pending && record.Executor == by.Name)?.Id;
-        if (asked is not null && _done.Contains((by.Name, by.Incarnation, asked)))
+        if (asked is not null && _done.Contains((by.Name, by.Incarnation, asked, request.DeviceId)))
         {
             Violate("S6", $"{by.Name} fences {request.Target} again for {asked}, which was already completed");
         }
@@ -98,14 +98,16 @@ internal sealed class FencingWitness(SimulatedCluster cluster) : Witness(cluster
         if (result.Succeeded && !Fakes.SimulatedReservations.IsUsedBy(request)
             && _asked.GetValueOrDefault((by.Name, request.Target)) is { } asked)
         {
-            _done.Add((by.Name, incarnation, asked));
+            _done.Add((by.Name, incarnation, asked, request.DeviceId));
         }
 
         // The agent outlived its request. The fencer then lets the target boot before it fences it again.
-        if (result.Succeeded && by.View?.Cib.Status.Fencing.Any(
-            record => record.Target == request.Target && record.State == FencingState.Pending) is false)
+        if (by.View?.Cib.Status.Fencing.Any(record => record.Target == request.Target
+            && record.State == FencingState.Pending && record.Executor == by.Name) is false)
         {
-            _mayWaitUntil[(by.Name, request.Target)] = Now + by.View.DetectionTime + result.Took + s_bootMargin;
+            // The device of an agent that was ended may act until its timeout.
+            var effectWithin = result.Succeeded ? result.Took : request.Timeout;
+            _mayWaitUntil[(by.Name, request.Target)] = Now + by.View.DetectionTime + effectWithin + s_bootMargin;
         }
 
         _inFlight.Remove((by.Name, incarnation, request.Target));

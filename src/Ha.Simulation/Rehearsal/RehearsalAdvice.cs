@@ -192,7 +192,7 @@ public static class RehearsalAdvice
         {
             yield return new Advice(
                 "late-detection", "the cluster", $"Detecting a node failure takes {subject.DetectionTime.TotalSeconds:0} s, and failover cannot begin before then",
-                "Reduce the heartbeat timeout 'lost-after' in nodes.conf, or the token timeout if the cluster uses corosync");
+                "Reduce the cluster option lost-after, or the token timeout if the cluster uses corosync");
         }
     }
 

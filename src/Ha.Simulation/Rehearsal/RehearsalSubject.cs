@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Fencing;
@@ -10,10 +11,6 @@ public sealed record RehearsalSubject
 {
     /// <summary>The maximum number of nodes that can be simulated.</summary>
     public const int MaxHosts = 32;
-
-    // The defaults of corosync 3 for token and token_coefficient. Source: corosync.conf(5).
-    private static readonly TimeSpan s_token = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_tokenCoefficient = TimeSpan.FromMilliseconds(650);
 
     private static readonly TimeSpan s_watchdog = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_operationTimeout = TimeSpan.FromSeconds(20);
@@ -86,17 +83,15 @@ public sealed record RehearsalSubject
         {
             Nodes = members.Select((node, index) => node with { Id = $"{index + 1}" }).Concat(others).ToValueList(),
         };
-        var token = ParseDuration(configuration.Totem.GetValueOrDefault("token")) ?? s_token;
-        var coefficient = ParseDuration(configuration.Totem.GetValueOrDefault("token_coefficient")
-            ?? configuration.Totem.GetValueOrDefault("token-coefficient")) ?? s_tokenCoefficient;
-        token += coefficient * Math.Max(0, members.Count - 2);
-        var consensus = ParseDuration(configuration.Totem.GetValueOrDefault("consensus")) ?? (token * 1.2);
+        TimeSpan? Totem(string key) => ParseDuration(configuration.Totem.GetValueOrDefault(key));
         return new RehearsalSubject(
             numbered, members.Select(node => node.Name).ToValueList(), members.Select(node => node.Votes).ToValueList())
         {
             Resources = configuration.Resources.SelectMany(resource => Read(configuration, resource)).ToValueList(),
             Devices = FencingDevices.All(configuration).ToValueList(),
-            DetectionTime = token + consensus,
+            DetectionTime = LostAfterOption.Of(configuration) ?? EngineTiming.CorosyncDetection(
+                Totem("token"), Totem("token_coefficient") ?? Totem("token-coefficient"), Totem("consensus"),
+                members.Count),
         };
     }
 

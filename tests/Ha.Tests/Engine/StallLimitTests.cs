@@ -1,4 +1,4 @@
-using Ha.Engine.Transport;
+using Ha.Actors.Messaging;
 
 namespace Ha.Tests.Engine;
 
@@ -11,5 +11,5 @@ public sealed class StallLimitTests
     [InlineData(12, 4)]
     [InlineData(60, 20)]
     public void The_limit_is_a_third_of_a_long_lost_after(int lostAfter, int limit) =>
-        Assert.Equal(limit, PeerConnection.StallLimit(TimeSpan.FromSeconds(lostAfter)).TotalSeconds);
+        Assert.Equal(limit, EngineTiming.StallLimit(TimeSpan.FromSeconds(lostAfter)).TotalSeconds);
 }

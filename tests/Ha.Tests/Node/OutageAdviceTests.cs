@@ -248,8 +248,12 @@ public sealed class OutageAdviceTests
         }));
         LeaveStep After(int seconds) => LeaveMachine.Next(
             new LeaveRequest(KeepsResources: true, TimeSpan.FromMinutes(2), TimeSpan.Zero),
-            new LeaveInputs(Active(), null, false, default, TimeSpan.FromSeconds(seconds), _world.Now + seconds));
+            new LeaveInputs(Active(), null, false, default, TimeSpan.FromSeconds(seconds), _world.Now + seconds)
+            {
+                HasAnnounced = seconds > 0,
+            });
 
+        Assert.IsType<LeaveStep.AnnounceRestart>(After(0));
         Assert.IsType<LeaveStep.Wait>(After(20));
         Assert.IsType<LeaveStep.End>(After(120));
         _world.Apply(new CibChange.RecordFencing("f1", FencingState.Succeeded, "power", "", _world.Now));

@@ -181,6 +181,7 @@ internal static class RehearseCommand
         var known = cluster is null ? [] : cluster.Configuration.Nodes.Select(node => node.Name)
             .Concat(MemberList.Of(cluster.Configuration)?.Members.Select(member => member.Name) ?? []);
         var real = state?.DetectionMs is { } ms && !subject.Hosts.Except(known).Any()
+            && LostAfterOption.InFile(input.Cib.Configuration) is null
             ? TimeSpan.FromMilliseconds(ms) : subject.DetectionTime;
         subject = subject with { DetectionTime = Arguments.Duration(parsed.GetValue(s_detection)) ?? real };
         return (subject.Hosts.Count, subject.Resources.Count) switch

@@ -35,6 +35,7 @@ internal static unsafe class ChildProcess
     private const string OrdinaryScore = "0";
     private const int GraceMs = 500;
     private const int PollSliceMs = 1000;
+    private const int CancelPollMs = 50;
 
     /// <summary>Runs a program, waiting for it on a dedicated thread.</summary>
     public static Task<ChildResult> Run(
@@ -163,7 +164,8 @@ internal static unsafe class ChildProcess
                 entries[0] = new NativeProcess.PollEntry { Descriptor = descriptor, Events = NativeProcess.PollIn };
                 entries[1] = new NativeProcess.PollEntry { Descriptor = output.ReadEnd, Events = NativeProcess.PollIn };
                 entries[2] = new NativeProcess.PollEntry { Descriptor = errors.ReadEnd, Events = NativeProcess.PollIn };
-                var waitMs = terminatedAt != 0 ? 50 : (int)Math.Clamp(left.TotalMilliseconds + 1, 1, PollSliceMs);
+                var slice = cancel.CanBeCanceled ? CancelPollMs : PollSliceMs;
+                var waitMs = terminatedAt != 0 ? 50 : (int)Math.Clamp(left.TotalMilliseconds + 1, 1, slice);
                 _ = Libc.poll(entries, 3, waitMs);
                 output.Drain(entries[1].ReturnedEvents != 0);
                 errors.Drain(entries[2].ReturnedEvents != 0);

@@ -1,0 +1,172 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+
+namespace Ha.Actors.Fencing;
+
+/// <summary>What a node has learned from the power switches of one other node.</summary>
+/// <param name="Levels">The switches of each fencing level. The record is discarded when they change.</param>
+public sealed record PowerRecord(ValueList<ValueList<Primitive>> Levels)
+{
+    /// <summary>The devices that reported "on" while the target was a member.</summary>
+    public ValueList<string> Trusted { get; init; } = [];
+
+    /// <summary>The devices whose last answer was "off" although the target seemed to be a member. It may just have
+    /// failed.</summary>
+    public ValueList<string> Doubted { get; init; } = [];
+
+    /// <summary>The devices that reported "off" twice in a row while the target was a member.</summary>
+    public ValueList<string> Wrong { get; init; } = [];
+
+    /// <summary>The target's incarnation when the devices were last verified.</summary>
+    public string Incarnation { get; init; } = "";
+
+    /// <summary>The time of the next verification.</summary>
+    public TimeSpan VerifyAt { get; init; }
+
+    /// <summary>The <see cref="Messaging.PeerSilence.SilentAfter"/> of the current silence, or null.</summary>
+    public long? Silence { get; init; }
+
+    /// <summary>The number of times that the devices were asked during this silence.</summary>
+    public int Rounds { get; init; }
+
+    /// <summary>The time at which to ask again during this silence; null for never.</summary>
+    public TimeSpan? AskAt { get; init; }
+
+    /// <summary>The times of the latest queries, oldest first.</summary>
+    public ValueList<TimeSpan> AskedAt { get; init; } = [];
+}
+
+/// <summary>Decides who asks fence devices for a node's power status, when, and whether to believe them. Pure
+/// functions.</summary>
+/// <remarks>
+/// <para>A device is believed only if it has reported "on" while the node was a member. fence_virsh, for example,
+/// reports "off" for a guest that runs on another hypervisor. That can change, so the devices are verified again after
+/// each silence and every few minutes.</para>
+/// <para>A BMC may have only four sessions, and the fencing needs one. One node therefore asks about each target, at
+/// most three times in a silence, and less often about a node that keeps falling silent.</para>
+/// </remarks>
+public static class PowerStatusRules
+{
+    private const int MaxRounds = 3;
+    private const int MaxQueriesPerWindow = 12;
+
+    private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_verifyInterval = TimeSpan.FromMinutes(5);
+
+    // A BMC frees the session of an agent that timed out after about a minute.
+    private static readonly TimeSpan s_verifyRetry = TimeSpan.FromMinutes(1);
+
+    // With a shorter detection time, the node counts as failed before most devices have answered.
+    private static readonly TimeSpan s_shortestDetection = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns the nodes that could ask about the target, in order of precedence. The first one that may use a
+    /// power switch does.</summary>
+    public static IEnumerable<string> Observers(ReplicaView view, string target) => view.LinkMembers
+        .Where(node => node != target && IsRunning(view, node) && !Witnesses.Contains(view.Cib.Configuration, node));
+
+    /// <summary>Returns true if the node has joined and is sending heartbeats.</summary>
+    public static bool IsRunning(ReplicaView view, string node) => view.LinkMembers.Contains(node)
+        && view.Cib.Status.Find(node) is { IsProcessUp: true, Join: "member" }
+        && view.SilenceOf(node) is { SilentAfter: null, ReportedOffBy: "" };
+
+    /// <summary>Returns true if the answer "off" could speed up a failover. In a pause of the whole network every node
+    /// is in a minority, and none asks.</summary>
+    public static bool IsWorthAsking(ReplicaView view)
+    {
+        var configuration = view.Cib.Configuration;
+        if (view.DetectionTime < s_shortestDetection || BooleanText.IsTrue(configuration.Property("maintenance-mode")))
+        {
+            return false;
+        }
+
+        return configuration.Nodes.Where(node => node.Kind == NodeKind.Member)
+            .Sum(node => IsRunning(view, node.Name) ? node.Votes : -node.Votes) >= 0;
+    }
+
+    /// <summary>Returns the record after the target has fallen silent, has returned or has joined again.</summary>
+    public static PowerRecord Observe(PowerRecord record, ReplicaView view, string target, TimeSpan now)
+    {
+        if (view.SilenceOf(target).SilentAfter is var silence && silence != record.Silence)
+        {
+            // A silence also ends when the target counts as failed, which the membership shows a moment later.
+            record = record with
+            {
+                Silence = silence,
+                Rounds = 0,
+                AskAt = silence is null ? null : now,
+                VerifyAt = now + s_firstPause,
+            };
+        }
+
+        var incarnation = view.Cib.Status.Find(target)?.Incarnation ?? "";
+        return incarnation == record.Incarnation
+            ? record : record with { Incarnation = incarnation, Doubted = [], VerifyAt = now };
+    }
+
+    /// <summary>Returns the earliest time for a query that is due at the given time. The first query of a silence may
+    /// use the whole budget, and the others only half of it.</summary>
+    public static TimeSpan AllowedAt(PowerRecord record, TimeSpan due)
+    {
+        var budget = record is { Silence: not null, Rounds: 0 } ? MaxQueriesPerWindow : MaxQueriesPerWindow / 2;
+        var freeAt = record.AskedAt.Count < budget ? due : record.AskedAt[^budget] + s_window;
+        return freeAt > due ? freeAt : due;
+    }
+
+    /// <summary>Returns the record after a round of queries has begun.</summary>
+    public static PowerRecord Asked(PowerRecord record, TimeSpan now) => record with
+    {
+        AskedAt = record.AskedAt.Add(now).TakeLast(MaxQueriesPerWindow).ToValueList(),
+        Rounds = record.Rounds + 1,
+        AskAt = null,
+        VerifyAt = now + s_verifyInterval,
+    };
+
+    /// <summary>Returns the record after a device has reported a silent target as on. A host that is shutting down
+    /// loses its power a little later.</summary>
+    public static PowerRecord StillOn(PowerRecord record, TimeSpan now) =>
+        record with { AskAt = record.Rounds < MaxRounds ? now + (s_firstPause * record.Rounds) : null };
+
+    /// <summary>Returns the record after a device was asked about a running target.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="device">The device.</param>
+    /// <param name="result">Its answer.</param>
+    /// <param name="noticedWithin">The time within which a target that has just failed stops being a member.</param>
+    /// <param name="now">The time on the monotonic clock.</param>
+    public static PowerRecord Verified(
+        PowerRecord record, string device, FenceResult result, TimeSpan noticedWithin, TimeSpan now)
+    {
+        ValueList<string> Without(ValueList<string> devices) => devices.Where(one => one != device).ToValueList();
+        PowerRecord Again(TimeSpan pause) =>
+            record.VerifyAt < now + pause ? record : record with { VerifyAt = now + pause };
+
+        if (!result.Succeeded)
+        {
+            return Again(s_verifyRetry);
+        }
+
+        if (!result.IsOff)
+        {
+            return record with
+            {
+                Trusted = Without(record.Trusted).Add(device),
+                Doubted = Without(record.Doubted),
+                Wrong = Without(record.Wrong),
+            };
+        }
+
+        return record.Doubted.Contains(device)
+            ? record with { Trusted = Without(record.Trusted), Wrong = Without(record.Wrong).Add(device) }
+            : Again(noticedWithin) with { Doubted = record.Doubted.Add(device) };
+    }
+
+    /// <summary>Returns the levels whose answer may end the wait for a silent node.</summary>
+    public static ValueList<ValueList<Primitive>> TrustedLevels(PowerRecord record) =>
+        record.Levels.Where(level => level.All(device => record.Trusted.Contains(device.Id))).ToValueList();
+
+    /// <summary>Returns the levels whose answer may end the delay of a fence race. The node that verified them may be
+    /// in the other half, so it is enough that they are not known to be wrong.</summary>
+    public static ValueList<ValueList<Primitive>> PlausibleLevels(PowerRecord record) =>
+        record.Levels.Where(level => !level.Any(device => record.Wrong.Contains(device.Id))).ToValueList();
+}
