@@ -2,7 +2,7 @@
 ADDRESS = "10.77.0.250"
 # What each device needs beside its targets; HOST and NUMBER are the node's.
 BOARD = (f"board fence_ipmilan ip = {ADDRESS}, ipport = 1623NUMBER, lanplus = true, cipher = 3, username = admin, password = secret, "
-         "power_wait = 0, login_timeout = 10, power_timeout = 4, pcmk_reboot_timeout = 12, pcmk_reboot_retries = 1")
+         "disable_timeout = false, power_wait = 0, login_timeout = 10, power_timeout = 4, pcmk_reboot_timeout = 12, pcmk_reboot_retries = 1")
 SLOW_BOARD = BOARD.replace("power_timeout = 4", "power_timeout = 30, shell_timeout = 30").replace("timeout = 12", "timeout = 60")
 # It is given up soon, for the next level's sake.
 HASTY_BOARD = BOARD.replace("power_timeout = 4", "power_timeout = 2")

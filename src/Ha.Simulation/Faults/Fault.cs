@@ -152,6 +152,10 @@ public enum FaultKind
 
     /// <summary>Writes to a host's disk hang for <see cref="Fault.Amount"/> milliseconds.</summary>
     DiskHang,
+
+    /// <summary>The fence device reports a host as off for <see cref="Fault.Amount"/> milliseconds, although it
+    /// runs.</summary>
+    WrongPowerStatus,
 }
 
 /// <summary>One fault of a run. It carries its own random seed, so removing other faults from the schedule does not

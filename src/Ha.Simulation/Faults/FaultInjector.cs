@@ -202,6 +202,10 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                     IgnoresCancellation = random.Next(3) == 0,
                 };
                 return true;
+            case FaultKind.WrongPowerStatus:
+                cluster.FencingFaults = cluster.FencingFaults with { ReportsOff = host.Name };
+                After(length, () => cluster.FencingFaults = cluster.FencingFaults with { ReportsOff = "" });
+                return true;
             case FaultKind.FencingWell:
                 cluster.FencingFaults = FencingFaults.None;
                 return true;

@@ -86,7 +86,7 @@ public static class FaultSchedule
     {
         var kinds = Enum.GetValues<FaultKind>().Where(kind => kind is not (FaultKind.TakeBack
             or FaultKind.AmbushResult or FaultKind.AmbushTurn or FaultKind.AmbushFailure or FaultKind.MonitorsSlow
-            or FaultKind.StopsFail or FaultKind.SwitchPause or FaultKind.DiskHang
+            or FaultKind.StopsFail or FaultKind.SwitchPause or FaultKind.DiskHang or FaultKind.WrongPowerStatus
             or FaultKind.Leave or FaultKind.Restart)).ToList();
         var share = 15 + random.Next(60);
         var chosen = kinds.Where(_ => random.Next(100) < share).ToList();

@@ -10,7 +10,7 @@ public static class LongRunSchedule
     // Another kind would change the schedule of every seed, including those that once found a bug.
     private static readonly FaultKind[] s_kinds =
     [
-        .. Enum.GetValues<FaultKind>().Except([FaultKind.SwitchPause, FaultKind.DiskHang])
+        .. Enum.GetValues<FaultKind>().Except([FaultKind.SwitchPause, FaultKind.DiskHang, FaultKind.WrongPowerStatus])
             .Where(kind => !new Fault(default, kind, 1, 1000, 0).IsRepair),
     ];
 

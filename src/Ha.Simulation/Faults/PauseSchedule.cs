@@ -2,7 +2,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Faults;
 
-/// <summary>Adds paused hosts, paused switches and hung disks to the schedules of some seeds.</summary>
+/// <summary>Adds paused hosts, paused switches, hung disks and wrong power statuses to the schedules of some
+/// seeds.</summary>
 public static class PauseSchedule
 {
     // The remainders 3 and 4 were chosen so that no seed that a regression test relies on is affected.
@@ -28,6 +29,13 @@ public static class PauseSchedule
             var nodes = kind == FaultKind.DiskHang && random.Next(3) == 0
                 ? Enumerable.Range(1, hosts) : [1 + random.Next(hosts)];
             all.AddRange(nodes.Select(node => new Fault(at, kind, node, length, 0)));
+
+            // The wrong status outlasts the pause, so it also meets the seed's other faults.
+            if (random.Next(2) == 0)
+            {
+                all.Add(new Fault(at, FaultKind.WrongPowerStatus, all[^1].Node, length + random.Next(60_000), 0));
+            }
+
             at += TimeSpan.FromMilliseconds(random.Next(30_000));
         }
 
