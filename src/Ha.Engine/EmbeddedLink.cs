@@ -374,9 +374,12 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
 
         _polledAt = Now;
         var relayed = (state.View?.Members ?? []).Except(state.Mutual).Select(member => member.NodeId).ToList();
-        PeerLinks? LinksOf(uint node) =>
-            _mesh!.LinksOf(node) is { } links ? links with { IsRelayed = relayed.Contains(node) } : null;
-        _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node.Id))), _list.Port, Now);
+        PeerLinks? LinksOf(EngineNode node) => _mesh!.LinksOf(node.Id) is not { } links ? null : links with
+        {
+            IsRelayed = relayed.Contains(node.Id),
+            IsSilent = state.Silences.Any(silence => silence.Node == node.Name && silence.SilentAfter is not null),
+        };
+        _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node))), _list.Port, Now);
         var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state))
             .AddRange(SilenceRules.ProblemsOf(_list.Timeouts, state, Now));
         if (problems != _problems)

@@ -13,6 +13,10 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
     /// <summary>True if the peer is in this node's view only through a third node.</summary>
     public bool IsRelayed { get; init; }
 
+    /// <summary>True if the peer has fallen silent. Its connections then time out one after the other, which shows
+    /// nothing about a port or a link.</summary>
+    public bool IsSilent { get; init; }
+
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
     public bool HasOtherKey { get; init; }
 }
@@ -51,6 +55,7 @@ internal sealed class LinkProblems
     {
         { Outbound: 0, HasOtherKey: true } => [new PeerProblem(
             node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
+        { IsSilent: true } => [],
         { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between this node and {node}.")],

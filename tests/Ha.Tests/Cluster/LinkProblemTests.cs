@@ -23,6 +23,16 @@ public sealed class LinkProblemTests
     }
 
     [Fact]
+    public void A_silent_peer_is_not_reported_as_a_closed_port()
+    {
+        var problems = new LinkProblems();
+        var links = new PeerLinks(0, 1, []) { IsSilent = true };
+        problems.Update([("n2", links)], 5490, TimeSpan.Zero);
+        problems.Update([("n2", links)], 5490, TimeSpan.FromMinutes(1));
+        Assert.Empty(problems.Current);
+    }
+
+    [Fact]
     public void A_key_mismatch_is_reported_with_advice_that_is_right_on_both_sides()
     {
         var problems = new LinkProblems();
