@@ -32,6 +32,23 @@ public sealed class EmbeddedLinkTests : IDisposable
     }
 
     [Fact]
+    public void The_option_lost_after_is_used_and_stored_without_a_new_revision()
+    {
+        StartTogether();
+        var (link, wanted) = (_nodes.LinkOf(2), TimeSpan.FromSeconds(12));
+        link.UseLostAfter(wanted);
+        _nodes.Wait(() => link.DetectionTime == wanted, "the engine uses the option");
+        Assert.Equal((wanted, 1), (_nodes.Files[2].List.LostAfter, _nodes.Files[2].List.Revision));
+    }
+
+    [Fact]
+    public void A_host_that_has_lost_its_cluster_address_counts_as_unplugged()
+    {
+        Assert.False(Ha.Engine.LocalAddresses.HasCarrier([IPAddress.Parse("192.0.2.77")]));
+        Assert.True(Ha.Engine.LocalAddresses.HasCarrier([IPAddress.Parse("192.0.2.77"), IPAddress.Loopback]));
+    }
+
+    [Fact]
     public void A_program_that_ends_is_gone_at_once_and_its_host_is_not()
     {
         StartTogether();

@@ -60,6 +60,8 @@ internal sealed class LinkedNodes : IDisposable
         _links.Remove(node);
     }
 
+    public EmbeddedLink LinkOf(uint node) => _links[node];
+
     public void Say(uint node, byte[] message)
     {
         Wait(() => _links[node].Multicast(message) == SendOutcome.Sent, $"{node} can say something");

@@ -44,6 +44,36 @@ public sealed class FenceAgentTests : IDisposable
         Assert.Equal("pacemaker-fenced", (await Run("off", "n1", "")).Text);
     }
 
+    [Theory]
+    [InlineData("status on off reboot", true)]
+    [InlineData("on off reboot", false)]
+    [InlineData("status on off", false)]
+    public async Task Only_an_agent_that_reads_and_switches_power_is_asked_for_it(string actions, bool isAsked)
+    {
+        var listed = string.Concat(actions.Split(' ').Select(name => $"<action name=\"{name}\"/>"));
+        Agent($"""
+            grep -q action=status && touch {_folder.File("asked")} && exit 2
+            echo '<resource-agent name="fence_t"><parameters/><actions>{listed}</actions></resource-agent>'
+
+            """);
+        var result = await new FenceAgents(_folder.Path, new SecretStore(_folder.File("secrets"), null)).Run(
+            Request("status", "n1", [], null) with { NeedsPowerSwitch = true }, CancellationToken.None);
+        Assert.Equal((isAsked, isAsked), (result.IsOff, File.Exists(_folder.File("asked"))));
+    }
+
+    [Fact]
+    public async Task A_canceled_agent_is_ended_and_has_not_succeeded()
+    {
+        Agent($"touch {_folder.File("began")}\nsleep 600\n");
+        using var cancel = new CancellationTokenSource();
+        var running = new FenceAgents(_folder.Path, new SecretStore(_folder.File("secrets"), null)).Run(
+            Request("reboot", "n1", [], TimeSpan.FromMinutes(5)), cancel.Token);
+        Eventually.True(() => File.Exists(_folder.File("began")), "the agent has begun");
+        await cancel.CancelAsync();
+        var result = await running;
+        Assert.Equal((false, "the fence agent was killed by signal 15"), (result.Succeeded, result.Text));
+    }
+
     [Fact]
     public async Task A_parameter_cannot_smuggle_in_another()
     {

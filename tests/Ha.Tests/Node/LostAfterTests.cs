@@ -1,10 +1,15 @@
 using System.Text;
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Api.Views;
+using Ha.Cli.Text;
 using Ha.Engine;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands;
 using Ha.Node.Settings;
+using Ha.Policy;
 
 namespace Ha.Tests.Node;
 
@@ -65,6 +70,21 @@ public sealed class LostAfterTests
     [Fact]
     public void A_value_out_of_range_is_an_error_in_the_file() =>
         Assert.Contains(Read("5m").Diagnostics, one => one is { Code: "HA2230", At.Line: 3 });
+
+    [Fact]
+    public void The_status_shows_the_longest_silence_against_the_limit()
+    {
+        var view = new ReplicaView("n1", Cib.Empty, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"])
+        {
+            DetectionTime = TimeSpan.FromSeconds(8),
+            Silences = [new PeerSilence("n2") { Longest = TimeSpan.FromMilliseconds(5140) }],
+        };
+        var status = StatusView.Of(view, PolicyEngine.Plan(Cib.Empty, 0), 0);
+        Assert.Equal([null, 5140], status.Nodes.Select(node => node.LongestSilenceMs));
+        Assert.Contains(
+            "failed after 8 s of silence (lost-after). Longest in the last 24 hours: n2 5.1 s.", StatusText.Of(status),
+            StringComparison.Ordinal);
+    }
 
     private static ClusterFile Read(string value) =>
         ClusterFileReader.ReadText($"cluster.name = t\nnodes.n1.id = 1\ncluster.properties.lost-after = {value}");
