@@ -143,22 +143,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     {
         switch (fault.Kind)
         {
-            case FaultKind.DiskError:
-                host.Disk.FailsOnce = true;
-                return true;
-            case FaultKind.DiskFull:
-                host.Disk.Failure = "database or disk is full";
-                After(length, () => host.Disk.Failure = "");
-                return true;
-            case FaultKind.DiskHang:
-                host.Disk.Hang();
-                After(length, host.Disk.EndHang);
-                return true;
             case FaultKind.SwitchPause:
                 PauseSwitch(length);
-                return true;
-            case FaultKind.DiskSlow:
-                host.Disk.LongestSync = length;
                 return true;
             case FaultKind.BitRot when CanCorruptSafely(host):
                 cluster.PowerOff(host.Name);
@@ -210,7 +196,31 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 cluster.FencingFaults = FencingFaults.None;
                 return true;
             default:
-                return fault.Kind is FaultKind.BitRot or FaultKind.ResourceCrash;
+                return fault.Kind is FaultKind.BitRot or FaultKind.ResourceCrash
+                    || TryApplyDiskFault(fault, host, length);
+        }
+    }
+
+    private bool TryApplyDiskFault(Fault fault, SimulatedHost host, TimeSpan length)
+    {
+        switch (fault.Kind)
+        {
+            case FaultKind.DiskError:
+                host.Disk.FailsOnce = true;
+                return true;
+            case FaultKind.DiskFull:
+                host.Disk.Failure = "database or disk is full";
+                After(length, () => host.Disk.Failure = "");
+                return true;
+            case FaultKind.DiskHang:
+                host.Disk.Hang();
+                After(length, host.Disk.EndHang);
+                return true;
+            case FaultKind.DiskSlow:
+                host.Disk.LongestSync = length;
+                return true;
+            default:
+                return false;
         }
     }
 
