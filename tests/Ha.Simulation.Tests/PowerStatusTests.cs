@@ -211,6 +211,17 @@ public sealed class PowerStatusTests
     }
 
     [Fact]
+    public void The_peer_of_a_restarting_daemon_says_so_and_does_not_suggest_confirming_it_off()
+    {
+        using var scene = Started(2, "n2");
+        scene.Cluster.Leave("n2", keepsResources: true, TimeSpan.FromMinutes(2));
+        scene.Stays(() => scene.Where("web") == "n2", seconds: 30);
+        var reason = Assert.IsType<EpochState.Inactive>(scene.Cluster["n1"].View!.Epoch).Reason;
+        Assert.StartsWith("The ha daemon on n2 is restarting.", reason, StringComparison.Ordinal);
+        Assert.DoesNotContain("confirm-off", reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_paused_pair_that_has_lost_a_host_fences_it_to_resume()
     {
         using var scene = Started(2, "n2");

@@ -56,6 +56,11 @@ internal static class EpochReasons
             return NoQuorum(state, votes, VoteChecks.Missing(state, answered, []));
         }
 
+        if (state.WasActive && WithoutDaemons(state, missing) is { } waiting)
+        {
+            return waiting;
+        }
+
         var (verb, its, itIs) = missing.Count == 1 ? ("is", "its", "it is") : ("are", "their", "they are");
         var isConnected = state.Members.Any(member => missing.Contains(state.NameOf(member.NodeId)));
         var confirm = string.Join(" and ", missing.Select(name => $"'ha node confirm-off {name}'"));
@@ -73,6 +78,28 @@ internal static class EpochReasons
         var isNamedLast = state.WasActive && !isConnected
             && missing.All(name => FormationChecks.WhyNotFenced(state, cib, name).Length == 0);
         return $"{problem} If you have verified that {(isNamedLast ? itIs : $"{names} {verb}")} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
+    }
+
+    // Returns null unless all missing hosts are up without a daemon, and will be fenced if none returns. Such a host
+    // may be serving clients, so the text must not suggest confirming it as off.
+    private static string? WithoutDaemons(ReplicaState state, ValueList<string> missing)
+    {
+        var cib = CommitMachine.CibWithUncommitted(state);
+        bool IsWaitedFor(string node) => state.Quorum?.Nodes.Any(host => state.NameOf(host) == node) is true
+            && state.Members.All(member => state.NameOf(member.NodeId) != node)
+            && FormationChecks.WhyNotFenced(state, cib, node).Length == 0;
+        if (!missing.All(IsWaitedFor))
+        {
+            return null;
+        }
+
+        var names = string.Join(", ", missing);
+        var states = missing.Select(cib.Status.Find).ToList();
+        return states.TrueForAll(DaemonGraceReport.IsRestarting)
+            ? $"The ha daemon on {names} is restarting. Resources keep running, but the cluster manages none until that daemon is back. "
+                + $"Its host is fenced if the restart takes longer than {states.Min(DaemonGraceReport.SecondsOf)} s."
+            : $"The ha daemon on {names} is not responding, although its host is up. Unless the daemon returns, that host is fenced so that its resources can fail over. "
+                + $"Run 'systemctl status ha' on {names}.";
     }
 
     private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away)
