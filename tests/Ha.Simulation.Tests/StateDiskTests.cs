@@ -43,6 +43,19 @@ public sealed class StateDiskTests
         AssertNotFenced(scene);
     }
 
+    [Fact]
+    public void A_daemon_restart_waits_for_the_handover()
+    {
+        using var scene = Serving(2, lostAfter: 8, "resources.web.op.stop.timeout = 100s\n");
+        scene.Cluster["n1"].AgentFaults = new AgentFaults { StopDelay = TimeSpan.FromSeconds(60) };
+        Break(scene.Cluster["n1"], isHung: false);
+        Write(scene);
+        scene.Stays(() => scene.Where("web") != "n2", seconds: 45);
+        scene.Cluster.Leave("n1", keepsResources: true, TimeSpan.FromSeconds(3));
+        scene.Until(() => scene.Where("web") == "n2");
+        AssertNotFenced(scene);
+    }
+
     [Theory]
     [InlineData(2)]
     [InlineData(3)]

@@ -119,7 +119,7 @@ public static class LeaveMachine
 
         if (request.KeepsResources)
         {
-            return isFencing || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace)
+            return isFencing || IsHandingOver(inputs) || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace)
                 ? new LeaveStep.Wait()
                 : new LeaveStep.End(IsClean: true, "")
                 {
@@ -211,6 +211,10 @@ public static class LeaveMachine
         return new LeaveStep.AnnounceRestart(
             DaemonGraceReport.TextOf(EngineTiming.RestartGrace(view.DetectionTime), isRestart: true)!);
     }
+
+    // A node that cannot write cannot announce its restart. It is fenced unless its peers learn that its stops ended.
+    private static bool IsHandingOver(LeaveInputs inputs) => inputs.LocalCib is not null
+        && inputs.View.Unwritable.Contains(inputs.View.Self) && inputs.Now - inputs.BusyAt < s_restartGrace;
 
     private static bool AwaitsFirstProbes(LeaveInputs inputs)
     {
