@@ -22,8 +22,9 @@ public sealed partial class AvailabilityRun
 
     private void PauseHost(SimulatedHost host, TimeSpan length)
     {
-        // In a pair, a longer pause starts a fence race, which the paused node can still win.
-        _witness.Allow(IsTolerated(length) ? [] : _hosts.Count == 2 ? _hosts : [host.Name], AnyNumber);
+        // With corosync, a longer pause in a pair starts a fence race, which the paused node can still win.
+        var mayFencePeer = _hosts.Count == 2 && !Cluster.Knobs.IsEmbedded;
+        _witness.Allow(IsTolerated(length) ? [] : mayFencePeer ? _hosts : [host.Name], mayFencePeer ? 2 : 1);
         Cluster.Pause(host.Name, length, withEngine: true);
         Settle(length);
     }

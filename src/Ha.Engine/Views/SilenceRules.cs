@@ -45,6 +45,18 @@ public static class SilenceRules
         };
     }
 
+    /// <summary>Records a pause of this daemon. If the peers may have counted it as failed, their hosts count as up
+    /// for one more <c>lost-after</c>. One node of two would otherwise fence its healthy peer as soon as it resumed,
+    /// because that peer's heartbeats no longer list it.</summary>
+    internal static ViewState AfterOwnPause(ViewConfig config, ViewState state, TimeSpan length, TimeSpan now)
+    {
+        state = IsGap(config, length) ? WithNearMiss(state, state.Self.NodeId, length, now) : state;
+        return length < config.LostAfter / 2 ? state : state with
+        {
+            Alive = state.Alive.SetItems(state.Peers.Keys.Select(node => KeyValuePair.Create(node, now))),
+        };
+    }
+
     /// <summary>Accepts this node's own report, unless a heartbeat has arrived since the query began, and passes it on
     /// to the other nodes.</summary>
     internal static ViewState OnReportedOff(

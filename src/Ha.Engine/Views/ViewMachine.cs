@@ -220,8 +220,7 @@ public static class ViewMachine
             Stalled = state.Stalled.ToImmutableSortedDictionary(
                 host => host.Key, host => NotAfter(host.Value + late, now)),
         };
-        next = SilenceRules.IsGap(config, late) ? SilenceRules.WithNearMiss(next, state.Self.NodeId, late, now) : next;
-        return Evaluate(config, next, now, effects);
+        return Evaluate(config, SilenceRules.AfterOwnPause(config, next, late, now), now, effects);
     }
 
     private static TimeSpan NotAfter(TimeSpan at, TimeSpan now) => at < now ? at : now;
