@@ -168,6 +168,21 @@ public sealed class PowerStatusTests
         Assert.Empty(LateFencing.ImminentResets(scene.Cib.Status));
     }
 
+    [Theory]
+    [InlineData(2, "n1")]
+    [InlineData(2, "n2")]
+    [InlineData(3, "n1")]
+    [InlineData(3, "n2")]
+    public void A_paused_host_that_resumes_before_it_is_fenced_gets_nobody_reset(int nodes, string host)
+    {
+        using var scene = Started(nodes, host);
+        Devices(scene, call => new FencingFaults { Delay = TimeSpan.FromSeconds(call.Target == host ? 25 : 0) });
+        scene.Cluster.Pause(host, TimeSpan.FromSeconds(12), withEngine: true);
+        scene.Stays(() => scene.Cluster.Hosts.All(one => one.Truth is { Boots: 1, IsPowered: true }), seconds: 120);
+        Assert.Equal(host, scene.Where("web"));
+        Assert.DoesNotContain(_calls, call => call.Target != host && call.Action != "status");
+    }
+
     [Fact]
     public void A_reboot_that_is_canceled_between_two_power_supplies_switches_them_on_again()
     {

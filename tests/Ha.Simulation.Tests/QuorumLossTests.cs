@@ -133,15 +133,20 @@ public sealed class QuorumLossTests
         scene.Stays(() => scene.Where("web") == "n1");
     }
 
-    [Fact]
-    public void A_slow_device_that_hits_a_rejoined_node_is_not_run_again()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void An_agent_that_succeeds_although_it_is_canceled_is_not_run_again(int nodes)
     {
-        using var scene = Serving(new Scene(3, isEmbedded: true), Device);
-        scene.Cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(20) };
+        using var scene = Serving(new Scene(nodes, isEmbedded: true), Device);
+        scene.Cluster.FencingFaults =
+            new FencingFaults { Delay = TimeSpan.FromSeconds(20), OutlastsCancellation = true };
         scene.Cluster.BootTime = (TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(30));
         var boots = scene.Cluster["n1"].Truth.Boots;
+        scene.Cluster.DeviceFaults = call =>
+            call.Target == "n1" ? scene.Cluster.FencingFaults : new FencingFaults { IsDead = true };
         scene.Cluster.Network.Split([1, 0, 0]);
-        scene.Stays(() => true, seconds: 5);
+        scene.Stays(() => true, seconds: nodes == 2 ? 20 : 5);
         scene.Cluster.Network.Split([0, 0, 0]);
         scene.Until(() => !scene.Cluster["n1"].Truth.IsPowered);
         scene.Until(() => scene.Cluster["n2"].View!.Cib.Status.Find("n1") is { Expected: "down" }, seconds: 5);
@@ -150,14 +155,14 @@ public sealed class QuorumLossTests
     }
 
     [Fact]
-    public void A_daemon_does_not_exit_while_its_fence_agent_may_still_reset_a_rejoined_node()
+    public void A_daemon_does_not_exit_while_its_fence_device_may_still_reset_a_rejoined_node()
     {
         using var scene = Serving(new Scene(3, isEmbedded: true), Device);
         scene.Cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(40) };
         scene.Cluster.Network.Split([1, 0, 0]);
         scene.Stays(() => true, seconds: 5);
         scene.Cluster.Network.Split([0, 0, 0]);
-        scene.Stays(() => true, seconds: 10);
+        scene.Stays(() => true, seconds: 2);
         var fencer = Assert.Single(LateFencing.ImminentResets(scene.Cib.Status)).Executor;
         scene.Cluster.Leave(fencer, keepsResources: true, TimeSpan.FromSeconds(2));
         scene.Stays(() => LateFencing.ImminentResets(scene.Cib.Status).Any(), seconds: 15);

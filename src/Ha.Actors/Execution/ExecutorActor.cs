@@ -64,8 +64,6 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private long _serial;
     private bool _wasActive;
     private bool _wasUnwritable;
-    /// <summary>True if this node has been without quorum since its last epoch.</summary>
-    private bool _hasLostQuorum;
     private bool _isWatchdogExpiring;
     private bool _isTicking;
     private bool _hasPublishedStopped;
@@ -180,17 +178,19 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
 
     private void OnCommitted(ReplicaEvent.StateChanged changed)
     {
+        var isNewEpoch = _view?.Epoch != changed.View.Epoch;
         _view = changed.View;
         if (changed.View.Epoch is not EpochState.Active active)
         {
             // The replica ignores or forgets that this node is empty while its disk works.
             _reportedEmptyFor = _wasUnwritable ? _reportedEmptyFor : null;
             _wasUnwritable = changed.View.Unwritable.Contains(_self);
-            _hasLostQuorum |= _wasActive && changed.View.Epoch is EpochState.Inactive { IsQuorate: false };
             StopLocally();
             return;
         }
 
+        // The node was cut off or paused, and an epoch was formed without it.
+        var hasReturned = _wasActive && isNewEpoch && changed.View.Cib.Status.Find(_self) is { Join: "pending" };
         (_wasActive, _isWatchdogExpiring) = (true, false);
         if (_stopReason == LeavingReason)
         {
@@ -199,8 +199,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _stopReason = "";
         }
 
-        var cancelsFencing = _hasLostQuorum && _stopReason.Length == 0 && HasPendingFencing(changed.View.Cib);
-        _hasLostQuorum = false;
+        var cancelsFencing = hasReturned && _stopReason.Length == 0 && HasPendingFencing(changed.View.Cib);
         if (_localCib is not null || cancelsFencing)
         {
             // The stops that this node ran on its own are not in the log. Report a new incarnation, so that all

@@ -67,6 +67,9 @@ public sealed record FencingFaults
     /// <summary>The maximum time between the power cut and the agent's report.</summary>
     public TimeSpan LateReport { get; init; }
 
+    /// <summary>True if a canceled agent goes on and reports its result, as one that was about to exit does.</summary>
+    public bool OutlastsCancellation { get; init; }
+
     /// <summary>A host that the device reports as off even while it runs; empty for none.</summary>
     public string ReportsOff { get; init; } = "";
 

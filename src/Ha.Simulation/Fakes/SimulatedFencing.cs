@@ -33,6 +33,7 @@ internal sealed class SimulatedFencing(
         }
 
         // A canceled agent ends at once, whatever its device goes on to do.
+        cancel = now.OutlastsCancellation ? CancellationToken.None : cancel;
         var ended = new TaskCompletionSource<FenceResult>();
         using var killed = cancel.Register(() => scheduler.After(
             TimeSpan.Zero, () => ended.TrySetResult(new FenceResult(false, "cancelled", "", now.Delay))));
