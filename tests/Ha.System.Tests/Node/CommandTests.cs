@@ -431,6 +431,8 @@ public sealed class CommandTests : IAsyncLifetime
                 "file" when path == "restore" => Backup(),
                 "file" => File("cluster.conf", TestNode.Configuration),
                 "shell" => "bash",
+                "setting" => "lost-after",
+                "value" when path == "cluster set" => "8s",
                 "agent" => "ha:vip",
                 "token" => "none",
                 "revision" => "1",
