@@ -145,6 +145,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             ClearFailures = ClearLinkFailures,
             FailoverObstacle = id => Policy.Live.FailoverRules.Obstacle(View.Cib, id, settings.Name, Now()),
             RingAddresses = () => _link.RingAddresses,
+            IsUnplugged = IsUnplugged,
             Routers = _routerFacts,
             RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",
         };
@@ -295,6 +296,10 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             IsSendingAlerts = () => _alerts.IsFlushing,
         };
     }
+
+    private bool IsUnplugged() =>
+        View.Cib.Status.Nodes.Any(node => node.Name != _settings.Name && node.IsMember == true)
+        && !LocalAddresses.HasCarrier(_link.RingAddresses);
 
     // Root may also use the blocks that the file system reserves.
     private static long FreeBytes(string directory) => Environment.IsPrivilegedProcess

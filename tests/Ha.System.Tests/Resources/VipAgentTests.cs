@@ -129,7 +129,12 @@ public sealed class VipAgentTests
         Assert.Equal(0, (await Run(agent, "start", "ip=192.0.2.1 nic=v0 cidr_netmask=28")).ExitCode);
         Assert.Contains("/28", await OwnNamespace.Say("/usr/bin/ip", "-o", "addr", "show", "to", "192.0.2.1"), StringComparison.Ordinal);
         await OwnNamespace.Say("/usr/bin/ip", "link", "set", "v0", "down");
+        using var unplugged = new VipAgent { IsUnplugged = () => true };
+        await Run(unplugged, "monitor", "ip=192.0.2.1");
         await Eventually.TrueAsync(async () => (await Run(agent, "monitor", "ip=192.0.2.1")).ExitCode == 1);
+
+        // An unplugged node is fenced or returns, so its failure would only cause a restart.
+        Assert.Equal(0, (await Run(unplugged, "monitor", "ip=192.0.2.1")).ExitCode);
     }
 
     [Fact]

@@ -32,6 +32,10 @@ public sealed record AgentContext
     /// <summary>Returns the addresses that the nodes use for cluster communication.</summary>
     public required Func<IReadOnlyCollection<IPAddress>> RingAddresses { get; init; }
 
+    /// <summary>Returns true if other nodes were members, and this host has no carrier on any cluster
+    /// network.</summary>
+    public Func<bool> IsUnplugged { get; init; } = static () => false;
+
     /// <summary>Access to the cluster state for VRRP virtual routers.</summary>
     public required IRouterFacts Routers { get; init; }
 

@@ -69,6 +69,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
         {
             MonitorNow = around.ServerEnded,
             ClearFailures = around.ClearFailures,
+            IsUnplugged = around.IsUnplugged,
             Routed = new RoutedAddresses(around.Facts, around.Committed, around.Time, new RoutingDaemon())
             {
                 FailoverObstacle = around.FailoverObstacle,
@@ -91,6 +92,9 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
     /// <summary>Called when a failed link has returned; see <see cref="AgentContext.ClearFailures"/>. A reboot of the
     /// switch would otherwise leave the address banned on every node.</summary>
     public Func<string, Task<bool>> ClearFailures { get; init; } = static _ => Task.FromResult(true);
+
+    /// <summary>See <see cref="AgentContext.IsUnplugged"/>.</summary>
+    public Func<bool> IsUnplugged { get; init; } = static () => false;
 
     /// <summary>Called with a resource's ID to run its monitor now. It must not block.</summary>
     public Action<string> MonitorNow { get; init; } = _ => { };
@@ -312,7 +316,10 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         bool IsDown() => NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => one.Name == device)
             is null or { OperationalStatus: OperationalStatus.Down };
-        if (!_carrier.HasFailed(request.ResourceId, IsDown(), MonitorNow))
+
+        // An unplugged node cannot report a failure. It is fenced, or it returns with a working link, as after the
+        // reboot of a switch. The failure would then only restart everything that depends on the address.
+        if (!_carrier.HasFailed(request.ResourceId, IsDown() && !IsUnplugged(), MonitorNow))
         {
             return (0, "");
         }
