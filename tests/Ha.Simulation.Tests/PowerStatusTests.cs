@@ -35,6 +35,22 @@ public sealed class PowerStatusTests
         Assert.Equal(("reboot", FencingState.Succeeded), scene.Cib.Status.Fencing.Select(one => (one.Action, one.State)).Single());
     }
 
+    [Theory]
+    [InlineData(2, "n1", 10)]
+    [InlineData(2, "n2", 5000)]
+    [InlineData(3, "n1", 10)]
+    [InlineData(3, "n3", 5000)]
+    public void A_host_that_loses_its_daemon_and_then_its_power_fails_over_early(int nodes, string host, int laterMs)
+    {
+        using var scene = Started(nodes, host);
+        scene.Cluster.KillDaemon(host);
+        scene.Cluster.Scheduler.RunFor(TimeSpan.FromMilliseconds(laterMs));
+        Assert.DoesNotContain(_calls, call => call.Target == host);
+        scene.Cluster.PowerOff(host);
+        scene.Until(() => scene.Where("web") != "", seconds: 2);
+        Assert.Equal(["off"], Switched(host));
+    }
+
     [Fact]
     public void With_fencing_action_off_the_host_stays_off()
     {

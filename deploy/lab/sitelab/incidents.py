@@ -64,11 +64,12 @@ def traces_of_recovery(cluster: Cluster) -> tuple[int, list[str]]:
     return fencings, [cluster.on(host, "systemctl show -p InvocationID nginx ha") for host in cluster.hosts]
 
 
-def power_off(cluster: Cluster, limit_s: float = LIMIT_S) -> float:
+def power_off(cluster: Cluster, limit_s: float = LIMIT_S, closes_connections: bool = False) -> float:
     incident = Incident(cluster)
     with Client(cluster) as client:
         # The pause disconnects the host first, so that its kernel cannot close connections while the processes end.
-        cluster.debian("pause", incident.active)
+        if not closes_connections:
+            cluster.debian("pause", incident.active)
         cluster.debian("cut", incident.active)
         outage_s = client.outage_s(incident.wait_for_failover(limit_s))
     # Only the cluster switches the host on again.
@@ -102,8 +103,10 @@ def powered_off_early(cluster: Cluster, _runs: int) -> Iterator[str]:
     default = cluster.on("d1", "sed -n 's/^lost-after *= *//p' /etc/ha/nodes.conf").strip()
     set_lost_after(cluster, f"{LONG_LOST_AFTER_S}s")
     outage_s = power_off(cluster, EARLY_LIMIT_S)
+    exited_s = power_off(cluster, EARLY_LIMIT_S, closes_connections=True)
     set_lost_after(cluster, default)
     yield f"failed over with lost-after = {LONG_LOST_AFTER_S}s; outage {outage_s:.2f} s"
+    yield f"the same when the daemon ends first; outage {exited_s:.2f} s"
 
 
 def set_lost_after(cluster: Cluster, duration: str) -> None:

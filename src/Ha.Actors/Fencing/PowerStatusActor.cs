@@ -192,7 +192,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
                 ? PowerStatusRules.AllowedAt(record, record.VerifyAt) : null;
         }
 
-        return record.AskAt is { } at && PowerStatusRules.IsWorthAsking(view)
+        return record.AskAt is { } at && PowerStatusRules.IsWorthAsking(view, target)
             && !PowerStatusRules.TrustedLevels(record).IsEmpty ? PowerStatusRules.AllowedAt(record, at) : null;
     }
 
@@ -297,7 +297,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
     {
         if (_view!.SilenceOf(target).SilentAfter == silence)
         {
-            _log.Warning($"{target} has stopped sending heartbeats, and the fence device {devices} reports that it is powered off. The cluster does not wait for lost-after.");
+            _log.Warning($"{target} has fallen silent, and the fence device {devices} reports that it is powered off. The cluster does not wait for lost-after.");
             ports.Link.ReportPoweredOff(target, silence, devices);
         }
     }

@@ -73,10 +73,11 @@ public static class PowerStatusRules
 
     /// <summary>Returns true if the answer "off" could speed up a failover. In a pause of the whole network every node
     /// is in a minority, and none asks.</summary>
-    public static bool IsWorthAsking(ReplicaView view)
+    public static bool IsWorthAsking(ReplicaView view, string target)
     {
         var configuration = view.Cib.Configuration;
-        if (view.DetectionTime < s_shortestDetection || BooleanText.IsTrue(configuration.Property("maintenance-mode")))
+        if (view.DetectionTime < s_shortestDetection || view.Cib.Status.Find(target) is { Expected: "down" }
+            || BooleanText.IsTrue(configuration.Property("maintenance-mode")))
         {
             return false;
         }

@@ -7,8 +7,8 @@ public sealed record PeerSilence(string Node)
     /// <summary>How long a silence that has ended is remembered. It covers a nightly backup.</summary>
     public static readonly TimeSpan RememberedFor = TimeSpan.FromHours(24);
 
-    /// <summary>While the node is silent and does not count as failed yet, the number of its last heartbeat, which
-    /// identifies this silence. Otherwise null.</summary>
+    /// <summary>While the node is silent and does not count as failed yet, a number that identifies this silence.
+    /// Otherwise null. A host without a daemon is silent when its kernel stops answering.</summary>
     public long? SilentAfter { get; init; }
 
     /// <summary>The longest recent silence after which the node returned in time.</summary>

@@ -64,8 +64,7 @@ public static class EngineCodec
                 writer.Number(frame.Call.Count).Number(frame.Number).Bytes(frame.Bytes);
                 break;
             case EngineMessage.PoweredOff off:
-                Write(writer.Kind(PoweredOffKind), off.Daemon);
-                writer.Text(off.Devices);
+                writer.Kind(PoweredOffKind).Number(off.Node).Text(off.Devices);
                 break;
             case EngineMessage.Order order:
                 Write(writer.Kind(OrderKind), order.Ring);
@@ -90,7 +89,7 @@ public static class EngineCodec
             OrderKind => new EngineMessage.Order(
                 ReadRing(ref reader) ?? default, reader.Number(), ReadMember(ref reader), reader.Bytes()),
             NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader)),
-            PoweredOffKind => new EngineMessage.PoweredOff(ReadMember(ref reader), reader.Text()),
+            PoweredOffKind => new EngineMessage.PoweredOff(reader.Node(), reader.Text()),
             JoinAnnouncementKind => new EngineMessage.JoinAnnouncement(
                 new JoinStatus(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
             AkkaFrameKind => new EngineMessage.AkkaFrame(

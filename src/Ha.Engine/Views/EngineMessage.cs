@@ -44,9 +44,9 @@ public abstract record EngineMessage
     /// <summary>The sender's node list. A receiver with an older revision adopts it.</summary>
     public sealed record Nodes(NodeList List) : EngineMessage;
 
-    /// <summary>Fence devices have reported that the host of a silent daemon is powered off. Older releases do not
-    /// know this message, and wait for <c>lost-after</c>.</summary>
-    public sealed record PoweredOff(LinkMember Daemon, string Devices) : EngineMessage;
+    /// <summary>Fence devices have reported that a silent host is powered off. Older releases do not know this
+    /// message, and wait for <c>lost-after</c>.</summary>
+    public sealed record PoweredOff(uint Node, string Devices) : EngineMessage;
 
     /// <summary>The sender's Akka.Cluster join status.</summary>
     public sealed record JoinAnnouncement(JoinStatus Status) : EngineMessage;

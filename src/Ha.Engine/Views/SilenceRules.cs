@@ -62,16 +62,15 @@ public static class SilenceRules
     internal static ViewState OnReportedOff(
         ViewConfig config, ViewState state, ViewInput.ReportedOff report, TimeSpan now, List<ViewEffect> effects)
     {
-        if (state.Nodes.FirstOrDefault(node => node.Name == report.Node) is not { } target
-            || state.Peers.GetValueOrDefault(target.NodeId) is not { } peer
-            || peer.Heartbeat.Number != report.SilentAfter)
+        if (state.Nodes.FirstOrDefault(node => node.Name == report.Node) is not { NodeId: var target }
+            || LastSignOf(config, state, target)?.Id != report.SilentAfter)
         {
             return state;
         }
 
-        var message = new EngineMessage.PoweredOff(peer.Heartbeat.Sender, report.Devices);
+        var message = new EngineMessage.PoweredOff(target, report.Devices);
         var next = OnPoweredOff(config, state, message, now);
-        if (!next.Peers.ContainsKey(target.NodeId))
+        if (next.ReportedOff.ContainsKey(target))
         {
             effects.AddRange(next.Peers.Keys.Select(node => new ViewEffect.Send(node, message)));
         }
@@ -79,20 +78,16 @@ public static class SilenceRules
         return next;
     }
 
-    /// <summary>Counts a peer as failed, as if <c>lost-after</c> had passed.</summary>
+    /// <summary>Counts a host as failed, as if <c>lost-after</c> had passed.</summary>
     internal static ViewState OnPoweredOff(
         ViewConfig config, ViewState state, EngineMessage.PoweredOff report, TimeSpan now)
     {
-        var node = report.Daemon.NodeId;
-        if (state.Peers.GetValueOrDefault(node) is not { } peer || peer.Heartbeat.Sender != report.Daemon)
-        {
-            return state;
-        }
-
         // This node may have received one heartbeat more than the node that asked.
-        var shortestSilence = config.SuspectAfter(state.Nodes.Count) - config.HeartbeatInterval;
-        if (now - peer.At < shortestSilence
-            || (state.Alive.TryGetValue(node, out var answeredAt) && now - answeredAt < shortestSilence))
+        var node = report.Node;
+        var silentSince = now - config.SuspectAfter(state.Nodes.Count) + config.HeartbeatInterval;
+        var peer = state.Peers.GetValueOrDefault(node);
+        var hasAnswered = state.Alive.TryGetValue(node, out var answeredAt);
+        if ((peer is null && !hasAnswered) || peer?.At > silentSince || (hasAnswered && answeredAt > silentSince))
         {
             return state;
         }
@@ -101,7 +96,7 @@ public static class SilenceRules
         {
             Peers = state.Peers.Remove(node),
             Alive = state.Alive.Remove(node),
-            Stalled = state.Stalled.SetItem(node, peer.At),
+            Stalled = peer is null ? state.Stalled : state.Stalled.SetItem(node, peer.At),
             ReportedOff = state.ReportedOff.SetItem(node, report.Devices),
         };
     }
@@ -110,7 +105,7 @@ public static class SilenceRules
     internal static ViewState Publish(ViewConfig config, ViewState state, TimeSpan now, List<ViewEffect> effects)
     {
         var silentSince = now - config.SuspectAfter(state.Nodes.Count);
-        var isAnySilent = state.Peers.Values.Any(peer => peer.At <= silentSince);
+        var isAnySilent = state.Nodes.Any(node => LastSignOf(config, state, node.NodeId)?.At <= silentSince);
         if (!isAnySilent && state is { Silences.IsEmpty: true, NearMisses.IsEmpty: true, ReportedOff.IsEmpty: true })
         {
             return state;
@@ -123,8 +118,8 @@ public static class SilenceRules
         var silences = state.Nodes
             .Select(node => new PeerSilence(node.Name)
             {
-                SilentAfter = state.Peers.GetValueOrDefault(node.NodeId) is { } peer && peer.At <= silentSince
-                    ? peer.Heartbeat.Number : null,
+                SilentAfter = LastSignOf(config, state, node.NodeId) is { } sign && sign.At <= silentSince
+                    ? sign.Id : null,
                 Longest = recent.FirstOrDefault(miss => miss.Node == node.NodeId)?.Length ?? TimeSpan.Zero,
                 ReportedOffBy = state.ReportedOff.GetValueOrDefault(node.NodeId, ""),
             })
@@ -136,5 +131,18 @@ public static class SilenceRules
         }
 
         return state with { NearMisses = recent, Silences = silences };
+    }
+
+    // Returns a node's last heartbeat or, if it has no daemon, its kernel's last answer. A host that is switched off
+    // often loses its daemon first. Returns null if the node counts as failed.
+    private static (TimeSpan At, long Id)? LastSignOf(ViewConfig config, ViewState state, uint node)
+    {
+        if (state.Peers.TryGetValue(node, out var peer))
+        {
+            return (peer.At, peer.Heartbeat.Number);
+        }
+
+        return state.Alive.TryGetValue(node, out var answeredAt)
+            ? (answeredAt + config.ProbePause(state.Nodes.Count), -answeredAt.Ticks) : null;
     }
 }

@@ -100,6 +100,11 @@ public static class ViewMachine
             due = Earlier(state, Earlier(state, due, peer.At + config.LostAfter), peer.At + suspectAfter);
         }
 
+        foreach (var (_, answeredAt) in state.Alive)
+        {
+            due = Earlier(state, due, answeredAt + suspectAfter);
+        }
+
         due = state.DisagreesSince is { } since ? Earlier(state, due, since + config.AgreementTimeout) : due;
         due = state.View is null ? Earlier(state, due, state.StartedAt + config.AgreementTimeout) : due;
         return state.Broken is null ? due : Earlier(state, due, state.MadeAt + config.RepairInterval);
@@ -381,10 +386,8 @@ public static class ViewMachine
         && before.Receives.All(after.Receives.Contains) && before.Mutual.All(after.Mutual.Contains)
         && before.Alive.All(host => after.Alive.Contains(host) || after.Mutual.Any(member => member.NodeId == host));
 
-    // While a large cluster starts, a probe of every host at every heartbeat would open thousands of connections.
     private static bool HasJustAnswered(ViewConfig config, ViewState state, uint node, TimeSpan now) =>
-        state.Nodes.Count > EngineTiming.SmallCluster && state.Alive.TryGetValue(node, out var answeredAt)
-        && now - answeredAt < config.LostAfter / 3;
+        state.Alive.TryGetValue(node, out var answeredAt) && now - answeredAt < config.ProbePause(state.Nodes.Count);
 
     private static EngineMessage.Heartbeat HeartbeatOf(ViewState state) => new(
         state.Self, state.HeartbeatNumber + 1,

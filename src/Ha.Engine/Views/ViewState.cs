@@ -23,6 +23,10 @@ public sealed record ViewConfig(TimeSpan HeartbeatInterval, TimeSpan LostAfter)
     public TimeSpan ProbeAfter(int nodes) =>
         TimeSpan.FromTicks(Math.Min(LostAfter.Ticks / 2, (SuspectAfter(nodes) - HeartbeatInterval).Ticks));
 
+    /// <summary>Returns how long a host that has answered a probe is not probed again. While a large cluster starts, a
+    /// probe of every host at every heartbeat would open thousands of connections.</summary>
+    public TimeSpan ProbePause(int nodes) => nodes > EngineTiming.SmallCluster ? LostAfter / 3 : TimeSpan.Zero;
+
     /// <summary>How long a daemon may hang before its host is considered failed too. A daemon that has exited is
     /// restarted automatically, and this limit does not apply to it.</summary>
     public TimeSpan StalledAfter => EngineTiming.HungDaemonLimit(LostAfter);

@@ -17,7 +17,7 @@ public sealed class EngineCodecTests
             new LinkMember(1, 2), 3, [new LinkMember(4, uint.MaxValue)], [new LinkMember(1, 2)], [5, 6], s_ring, 7,
             null, new View(s_ring, [new LinkMember(1, 2), new LinkMember(4, 5)], [1, 4, 9]), false),
         new EngineMessage.Heartbeat(new LinkMember(1, 2), 3, [], [], [], null, 0, s_ring, null, true),
-        new EngineMessage.PoweredOff(new LinkMember(1, 2), "a+b"),
+        new EngineMessage.PoweredOff(1, "a+b"),
         new EngineMessage.OrderRequest(s_ring, 9, new byte[] { 1, 2, 3 }),
         new EngineMessage.JoinAnnouncement(new JoinStatus(s_name, null)),
         new EngineMessage.JoinAnnouncement(new JoinStatus(s_name, s_name with { Start = 4 })),
