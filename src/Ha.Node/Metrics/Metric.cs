@@ -113,7 +113,7 @@ internal static class ClusterMetrics
         TransitionRunning, SchedulerDuration, FencingEnabled, Fencing, Revision, ConfigurationChanged, Paused,
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
         DatabaseLag, DatabaseRestart, DatabaseKept, BalancerServer,
-        AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem,
+        AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem, LostAfter, LongestSilence,
     ];
 
     /// <summary>Histogram of operation durations by operation and result, recorded as each operation
