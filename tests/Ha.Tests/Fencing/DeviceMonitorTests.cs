@@ -67,9 +67,12 @@ public sealed class DeviceMonitorTests
         Assert.Equal("HEALTHY", State());
     }
 
-    [Fact]
-    public void A_device_that_started_nowhere_is_tried_again_after_a_pause()
+    [Theory]
+    [InlineData("", "nothing to do")]
+    [InlineData("rsc-defaults.failure-timeout = 10m", "forget failures of power n1")]
+    public void A_device_that_started_nowhere_is_tried_again_after_a_pause(string more, string later)
     {
+        Assert.Equal("ok", _world.Do("cluster", Base + more));
         Do("answer start power on n1 rc 1", "answer start power on n2 rc 1", "join n1 n2", "settle");
         Assert.Equal("nothing to do", Do("answer start power on n2 ok", "pass 290", "settle"));
         Assert.Equal("DEGRADED", State());
@@ -78,7 +81,7 @@ public sealed class DeviceMonitorTests
         Assert.Equal("HEALTHY", State());
 
         // The device stays where it works.
-        Assert.Equal("nothing to do", Do("pass 1000", "settle"));
+        Assert.Equal(later, Do("pass 1000", "settle"));
     }
 
     private string Do(params string[] commands)

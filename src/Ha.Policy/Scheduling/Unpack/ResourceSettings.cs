@@ -62,7 +62,7 @@ internal static class ResourceSettings
         resource.IsHealthIgnored = BooleanText.Parse(meta.GetValueOrDefault("allow-unhealthy-nodes"), false);
         resource.IsFencingDevice = resource.Agent?.IsFencing ?? false;
         run.HasFencingDevice |= resource.IsFencingDevice;
-        if (IsUnmonitoredDevice(run, resource) && !meta.ContainsKey("failure-timeout"))
+        if (IsUnmonitoredDevice(run, resource) && resource.FailureTimeout is 0 or > DeviceRetrySeconds)
         {
             resource.FailureTimeout = DeviceRetrySeconds;
         }
