@@ -22,8 +22,8 @@ internal static class ClusterSamples
         Cause.ContainerMissing, Cause.Move, Cause.CloneMax, Cause.CloneNodeMax, Cause.BelowZero,
     ];
 
-    /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum, health, failed fencing,
-    /// silences and peer problems are reported, because other values may be stale.</summary>
+    /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum, health, failed fencing
+    /// and peer problems are reported, because other values may be stale.</summary>
     public static void AddTo(MetricsSnapshot snapshot, ReplicaView view, Plan plan, StatusReply status)
     {
         snapshot.Add(ClusterMetrics.Quorate, status.Quorate);
@@ -38,12 +38,6 @@ internal static class ClusterSamples
         foreach (var node in status.Nodes)
         {
             snapshot.Add(ClusterMetrics.FencingFailing, failing.Contains(node.Name), ("target", node.Name));
-            snapshot.Add(ClusterMetrics.LongestSilence, (node.LongestSilenceMs ?? 0) / 1000.0, ("node", node.Name));
-        }
-
-        if (status.LostAfterMs is { } lostAfter)
-        {
-            snapshot.Add(ClusterMetrics.LostAfter, lostAfter / 1000.0);
         }
 
         foreach (var problem in view.PeerProblems)
@@ -63,11 +57,17 @@ internal static class ClusterSamples
         snapshot.Add(ClusterMetrics.Paused, StatusView.IsInMaintenance(view.Cib));
         snapshot.Add(ClusterMetrics.TransitionRunning, status.Transition != "settled");
         AddVotes(snapshot, view);
+        if (status.LostAfterMs is { } lostAfter)
+        {
+            snapshot.Add(ClusterMetrics.LostAfter, lostAfter / 1000.0);
+        }
+
         foreach (var node in status.Nodes)
         {
             snapshot.Add(ClusterMetrics.MemberUp, IsMember(view, node.Name), ("node", node.Name));
             snapshot.Add(ClusterMetrics.NodeDrained, node.State == "drained", ("node", node.Name));
             snapshot.Add(ClusterMetrics.NodeUnclean, node.State == "unclean", ("node", node.Name));
+            snapshot.Add(ClusterMetrics.LongestSilence, (node.LongestSilenceMs ?? 0) / 1000.0, ("node", node.Name));
             snapshot.Add(
                 ClusterMetrics.NodeInfo, 1, ("node", node.Name), ("state", node.State), ("version", node.Version));
         }
