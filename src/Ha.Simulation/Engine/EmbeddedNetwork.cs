@@ -241,6 +241,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         }
 
         host.State = null;
+        host.WakesAt = TimeSpan.Zero;
         host.Held.Clear();
         _membership.End(state.Self);
         foreach (var other in _hosts.Where(other => other != host))
