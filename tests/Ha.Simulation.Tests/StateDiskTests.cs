@@ -117,6 +117,36 @@ public sealed class StateDiskTests
     }
 
     [Fact]
+    public void A_node_that_has_fenced_its_peer_and_cannot_write_does_not_let_that_peer_continue_alone()
+    {
+        using var scene = Serving(2, lostAfter: 1);
+        Break(scene.Cluster["n1"], isHung: true);
+        scene.Cluster.Pause("n2", TimeSpan.FromHours(1), withEngine: true);
+        scene.Until(() => scene.Cluster["n2"].Truth.Boots == 2);
+        scene.Stays(() => scene.Where("web") == "n1" && scene.Cluster["n2"].View is not { IsActive: true }, seconds: 300);
+
+        scene.Cluster.PowerOff("n2");
+        Repair(scene.Cluster["n1"]);
+        scene.Until(() => scene.Cluster["n1"].View!.IsActive);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_lone_node_that_cannot_write_keeps_its_service_when_its_outdated_peer_returns(bool isHung)
+    {
+        using var scene = Serving(2, lostAfter: 8, "cluster.properties.fencing-action = off\n");
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => scene.Cluster["n1"].View!.Epoch is EpochState.Active { Members.Count: 1 });
+        Break(scene.Cluster["n1"], isHung);
+        scene.Stays(() => scene.Where("web") == "n1");
+        scene.Cluster.Boot("n2");
+        scene.Stays(() => scene.Where("web") == "n1", seconds: 300);
+        Repair(scene.Cluster["n1"]);
+        scene.Until(() => scene.Cluster["n2"].View!.IsActive);
+    }
+
+    [Fact]
     public void A_hung_disk_of_an_idle_node_is_shown_until_it_returns()
     {
         using var scene = Serving(3, lostAfter: 8);

@@ -258,6 +258,7 @@ internal static class AdoptionMachine
         return state with
         {
             Log = log with { Meta = meta, IssuedIndex = log.LastIndex },
+            FormerFenceBasis = state.Log.Meta.FenceBasis,
             Phase = adopting with { HasAdopted = true, Received = null },
         };
     }

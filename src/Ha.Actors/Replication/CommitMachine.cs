@@ -49,7 +49,10 @@ internal static class CommitMachine
             adopting.View, adopting.Epoch, adopting.FenceBasis, adopting.Promises, adopting.Adopted,
             ImmutableSortedDictionary<uint, ClusterMessage.Persisted>.Empty, adopting.Leader, state.Log.LastIndex,
             state.Log.LastHash, ImmutableSortedSet.Create<string>(StringComparer.Ordinal), null);
-        var next = state with { Phase = working, WasActive = true, WasInMinority = false, IsResuming = false };
+        var next = state with
+        {
+            Phase = working, WasActive = true, WasInMinority = false, IsResuming = false, HasHandedOver = false,
+        };
         if (working.Leader != state.Local!.Value.NodeId || working.Adopted.IsEmpty)
         {
             return next;

@@ -115,14 +115,25 @@ public static class DiskFailureRules
             return state.WritableSince is null ? state with { WritableSince = now } : state;
         }
 
-        var members = state.Members.Select(member => member.NodeId).Distinct().ToList();
-        var writable = members.Where(node =>
-            node == state.Local?.NodeId ? state.Disk != DiskState.Failed : !state.UnwritablePeers.Contains(node));
-        var areEnough = VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, writable));
+        var areEnough = VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, WritableMembers(state)))
+            && !IsNeededByPeers(state);
         return state with
         {
-            UnwritablePeers = state.UnwritablePeers.Where(members.Contains).ToValueList(),
+            UnwritablePeers = state.UnwritablePeers
+                .Where(peer => state.Members.Any(member => member.NodeId == peer)).ToValueList(),
             WritableSince = areEnough ? state.WritableSince ?? now : null,
         };
     }
+
+    /// <summary>Returns true if this node cannot write, and its disk may still list the nodes that can as fenced or shut
+    /// down. They must not continue without it (see <see cref="VoteChecks"/>), so it keeps its resources.</summary>
+    internal static bool IsNeededByPeers(ReplicaState state) =>
+        state.Disk == DiskState.Failed && VoteChecks.MayBeExcludedBy(
+            state, WritableMembers(state), state.Log.Meta.FenceBasis.AddRange(state.FormerFenceBasis));
+
+    private static List<uint> WritableMembers(ReplicaState state) =>
+    [
+        .. state.Members.Select(member => member.NodeId).Distinct().Where(node =>
+            node == state.Local?.NodeId ? state.Disk != DiskState.Failed : !state.UnwritablePeers.Contains(node)),
+    ];
 }

@@ -16,7 +16,7 @@ internal static class FormationChecks
         StepContext step, ReplicaState state, LinkView view, bool isQuestion) => new(
         view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
         state.WasActive && !ExpectsLateNodes(step, state, view), state.Disk,
-        state is { Disk: DiskState.Failed, HasStoppedAll: true }
+        state is { Disk: DiskState.Failed, HasStoppedAll: true } && !DiskFailureRules.IsNeededByPeers(state)
             ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
         isQuestion,
         state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);

@@ -128,6 +128,7 @@ internal static class FormationMachine
             return state.Disk != DiskState.Failed || state.HasStoppedAll ? state : state with
             {
                 HasStoppedAll = true,
+                HasHandedOver = true,
                 WasActive = false,
                 Phase = new ReplicaPhase.Unstable("This node cannot write the cluster state (CIB) to disk and has stopped all its resources.", step.Now),
             };

@@ -57,6 +57,7 @@ public static class ReplicaMachine
             ReplicaInput.StoreFailed failed => OnStoreFailed(step, state, failed),
             ReplicaInput.Reopened reopened => OnReopened(step, state, reopened),
             ReplicaInput.Silence silence => UpdateView(step, state with { IsSilent = silence.IsSilent }),
+            ReplicaInput.FenceBasisConfirmed { LogEpoch: not null } when state.HasHandedOver => state,
             ReplicaInput.FenceBasisConfirmed { LogEpoch: { } epoch } when epoch != state.Log.Meta.LogEpoch =>
                 state.Phase is ReplicaPhase.Gathering stale ? FormationMachine.Gather(step, state, stale.View) : state,
             ReplicaInput.FenceBasisConfirmed confirmed => UpdateView(
@@ -258,7 +259,7 @@ public static class ReplicaMachine
     {
         StoreWrite.SavePromise saved => FormationMachine.OnPromiseSaved(step, state, saved),
         StoreWrite.AppendEntries saved => CommitMachine.OnAppended(step, state, saved),
-        StoreWrite.AdoptBase saved => AdoptionMachine.OnBaseSaved(step, state, saved),
+        StoreWrite.AdoptBase saved => AdoptionMachine.OnBaseSaved(step, state with { FormerFenceBasis = [] }, saved),
         _ => state,
     };
 
@@ -295,6 +296,7 @@ public static class ReplicaMachine
                 : Reconcile(step, state.Log.Truncate(state.Log.CommitIndex), reopened.Log),
             Disk = reopened.Damage.Length == 0 ? DiskState.Sound : DiskState.Lost,
             HasStoppedAll = false,
+            FormerFenceBasis = [],
             IsAppending = false,
             Phase = new ReplicaPhase.Unstable("This node could not write the cluster state (CIB) to disk earlier. Writing works again, and the node is rejoining the cluster.", step.Now),
         };

@@ -23,7 +23,9 @@ namespace Ha.Actors.Replication;
 /// that lacks the entries it once acknowledged. The exception is a formation in which every voter has promised and one
 /// still has its log, because no absent node can then hold more.</para>
 /// <para>A node that cannot write its log may declare itself stopped only if a present voter's log is at least as up to
-/// date. Otherwise the epoch would start without the newest committed entries.</para>
+/// date. Otherwise the epoch would start without the newest committed entries. For half of the votes, its fence basis
+/// must also name none of them. It cannot erase that basis, and could continue from its older log once it can write
+/// again.</para>
 /// <para>A node that is still joining does not count as cleanly shut down. Otherwise its peer would continue alone
 /// while the joining node is running.</para>
 /// </remarks>
@@ -195,8 +197,15 @@ internal static class VoteChecks
         statuses
             .Where(status => status.Value.Disk == DiskState.Failed
                 && status.Value.FenceBasis.Contains(state.NameOf(status.Key))
+                && !MayBeExcludedBy(state, voters, status.Value.FenceBasis)
                 && voters.Any(voter => IsAtLeastAsUpToDate(statuses[voter].Log, status.Value.Log)))
             .Select(status => state.NameOf(status.Key));
+
+    /// <summary>Returns true if another node's fence basis may let it form an epoch that has none of these nodes. That
+    /// is impossible if they are a majority.</summary>
+    public static bool MayBeExcludedBy(ReplicaState state, List<uint> nodes, ValueList<string> fenceBasis) =>
+        Votes(state, nodes) < Quorum(state)
+        && nodes.Select(state.NameOf).Any(name => fenceBasis.Contains(name) && VotesOf(state, name) > 0);
 
     private static bool IsAtLeastAsUpToDate(LogPosition own, LogPosition other) =>
         own.Epoch > other.Epoch || (own.Epoch == other.Epoch && own.Index >= other.Index);
