@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
@@ -49,6 +50,34 @@ public sealed class PowerStatusTests
         scene.Cluster.PowerOff(host);
         scene.Until(() => scene.Where("web") != "", seconds: 2);
         Assert.Equal(["off"], Switched(host));
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, true)]
+    [InlineData(5, false)]
+    public void A_host_is_switched_on_although_the_daemon_that_switched_it_off_has_stopped(int nodes, bool returns)
+    {
+        using var scene = Started(nodes, "n2");
+        var executor = LoseHostAndItsFencer(scene);
+        if (returns)
+        {
+            scene.Cluster.StartDaemon(executor);
+        }
+
+        scene.Until(() => scene.Where("web") == "n2" && PendingPowerOn.AllOf(scene.Cib.Configuration).IsEmpty);
+        Assert.Equal(["off", "on"], Switched("n2"));
+    }
+
+    [Fact]
+    public void A_host_is_not_switched_on_long_after_its_fencing()
+    {
+        using var scene = Started(3, "n2");
+        var executor = LoseHostAndItsFencer(scene);
+        scene.Stays(() => true, seconds: 700);
+        scene.Cluster.StartDaemon(executor);
+        scene.Stays(() => !scene.Cluster["n2"].Truth.IsPowered);
+        Assert.Empty(PendingPowerOn.AllOf(scene.Cib.Configuration));
     }
 
     [Fact]
@@ -264,6 +293,15 @@ public sealed class PowerStatusTests
         scene.Cluster.Propose("n1", "resume", new CibChange.SetProperty("maintenance-mode", null, ""), answer => outcome = answer);
         scene.Until(() => scene.Where("web") == "n1");
         Assert.IsType<ChangeOutcome.Ok>(outcome);
+    }
+
+    private static string LoseHostAndItsFencer(Scene scene)
+    {
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => scene.Where("web") != "", seconds: 2);
+        var executor = Assert.Single(PendingPowerOn.AllOf(scene.Cib.Configuration)).Executor;
+        scene.Cluster.KillDaemon(executor);
+        return executor;
     }
 
     private static void Pause(Scene scene, string host, int seconds)

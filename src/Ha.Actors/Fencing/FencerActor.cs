@@ -101,7 +101,8 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, I
             case StartJob again when _jobs.TryGetValue(again.Target, out var repeated) && repeated.Id == again.Id:
                 BeginAttempt(repeated);
                 break;
-            case PowerQuestion or PowerAnswer or SwitchOnDue or SwitchedOn:
+            case PowerQuestion or PowerAnswer or SwitchOnDue or SwitchedOn or StorePauseOver
+                or ChangeAnswer { Request.Change: CibChange.SetProperty }:
                 OnPowerMessage(message);
                 break;
             case DelayOver over when !_busy.ContainsKey(over.Target)
@@ -152,6 +153,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, I
         }
 
         ReportLateFencing();
+        UpdatePowerOnRecords();
     }
 
     private void OnCommitted(ReplicaEvent.StateChanged changed)

@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 
@@ -21,6 +23,12 @@ public sealed partial class FencerActor
 
     // Those whose agent is running.
     private readonly Dictionary<string, SwitchOn> _switchingOn = new(StringComparer.Ordinal);
+
+    // The last record for each target that this daemon has worked on. It is finished once it is in neither table above.
+    private readonly SortedDictionary<string, PendingPowerOn> _powerOnRecords = new(StringComparer.Ordinal);
+
+    // The options whose change has been proposed, until the pause after its outcome has ended.
+    private readonly HashSet<string> _storing = new(StringComparer.Ordinal);
 
     private void OnPowerMessage(object message)
     {
@@ -45,6 +53,12 @@ public sealed partial class FencerActor
             case SwitchOnDue due when _switchOn.TryGetValue(due.Target, out var wanted):
                 SwitchOnNext(wanted);
                 break;
+            case ChangeAnswer { Request.Change: CibChange.SetProperty set }:
+                After(s_reportInterval, new StorePauseOver(set.Name));
+                break;
+            case StorePauseOver over:
+                _storing.Remove(over.Option);
+                break;
             case SwitchedOn done:
                 AgentEnded(done.Wanted.Record.Target);
                 OnSwitchedOn(done.Wanted, done.Result);
@@ -57,30 +71,89 @@ public sealed partial class FencerActor
     private FencingJob? JobInRace(PowerQuestion question) =>
         _jobs.GetValueOrDefault(question.Target) is { IsInRace: true } work && work.Id == question.Id ? work : null;
 
-    private void SwitchOnAfterFencing(FencingJob work) =>
-        SwitchOnAfter(s_offTime, SwitchOn.After(work, wasCanceled: false));
+    private void SwitchOnAfterFencing(FencingJob work) => CompleteReboot(work, s_offTime, wasCanceled: false);
 
     // If the agent did switch the host off, the cluster notices that by then, and its next fencing completes the
     // reboot. Switching it on earlier would let it boot into that fencing, and be reset twice.
-    private void SwitchOnAfterCancellation(FencingJob work) => SwitchOnAfter(
-        EngineTiming.ResetNoticedWithin(_view!.DetectionTime), SwitchOn.After(work, wasCanceled: true));
+    private void SwitchOnAfterCancellation(FencingJob work) =>
+        CompleteReboot(work, EngineTiming.ResetNoticedWithin(_view!.DetectionTime), wasCanceled: true);
+
+    private void CompleteReboot(FencingJob work, TimeSpan delay, bool wasCanceled)
+    {
+        var devices = FencingMachine.LeftOff(work.Progress, isFinished: !wasCanceled);
+        if (work.Record.Action != "reboot" || devices.IsEmpty)
+        {
+            return;
+        }
+
+        var (steps, at) = (work.Progress.Steps, work.Progress.At);
+        var record = _powerOnRecords[work.Target] = new PendingPowerOn(
+            work.Target, string.Join('+', devices.Select(device => device.Id)), _self, work.Record.RequestedAt,
+            Now + (long)delay.TotalSeconds, HasOneSupply: steps.Count(step => step.Attempt == steps[at].Attempt) == 1);
+        SwitchOnAfter(delay, new SwitchOn(record, devices) { WaitsForOtherFencing = wasCanceled });
+    }
+
+    // Stores this daemon's unfinished reboots, takes over those of daemons that have stopped, and removes finished ones.
+    private void UpdatePowerOnRecords()
+    {
+        if (_view is not { Epoch: EpochState.Active epoch, Cib: var cib })
+        {
+            return;
+        }
+
+        var stored = PendingPowerOn.AllOf(cib.Configuration);
+        foreach (var own in _powerOnRecords.Values.Where(own => IsSwitchingOn(own.Target)))
+        {
+            if (!stored.Any(other => other.Target == own.Target && other.RequestedAt >= own.RequestedAt))
+            {
+                Store(own.Store(), epoch);
+            }
+        }
+
+        foreach (var record in stored.Where(record => !IsSwitchingOn(record.Target)
+            && PowerOnRules.ExecutorOf(cib, epoch, record, Now) == _self))
+        {
+            var devices = PowerOnRules.DevicesFor(cib, _self, record, Now);
+            var isFinished = _powerOnRecords.GetValueOrDefault(record.Target)?.RequestedAt >= record.RequestedAt;
+            if (isFinished || devices.IsEmpty || PowerOnRules.IsExpired(record, Now))
+            {
+                Store(record.Remove(cib.Configuration), epoch);
+                continue;
+            }
+
+            _powerOnRecords[record.Target] = record;
+            SwitchOnAfter(
+                s_offTime + TimeSpan.FromSeconds(Math.Max(0, record.DueAt - Now)),
+                new SwitchOn(record, devices) { WaitsForOtherFencing = true });
+        }
+    }
+
+    private bool IsSwitchingOn(string target) => _switchOn.ContainsKey(target) || _switchingOn.ContainsKey(target);
+
+    private void Store(CibChange.SetProperty change, EpochState.Active epoch)
+    {
+        if (_storing.Add(change.Name))
+        {
+            replica.Tell(new ReplicaMessage.Propose($"{_incarnation}-f{_requests++}", _self, change, s_changeDeadline)
+            {
+                OnlyInEpoch = epoch.Number,
+            });
+        }
+    }
 
     // A slow agent would delay the next fencing of a host that is running again.
     private void EndNeedlessSwitchOn()
     {
-        foreach (var (target, _) in _switchingOn.Where(pair => IsOn(pair.Value)).ToList())
+        foreach (var (target, _) in _switchingOn.Where(pair => PowerOnRules.IsOn(_view!, pair.Value.Record)).ToList())
         {
             _switchingOn.Remove(target);
             _busy[target].Cancel();
         }
     }
 
-    private bool IsOn(SwitchOn wanted) =>
-        wanted.HasOneSupply && PowerStatusRules.IsRunning(_view!, wanted.Record.Target);
-
     private void SwitchOnAfter(TimeSpan delay, SwitchOn wanted)
     {
-        if (wanted.Record.Action == "reboot" && !wanted.Devices.IsEmpty)
+        if (!wanted.Devices.IsEmpty)
         {
             _switchOn[wanted.Record.Target] = wanted;
             After(delay, new SwitchOnDue(wanted.Record.Target));
@@ -90,18 +163,14 @@ public sealed partial class FencerActor
     private void SwitchOnNext(SwitchOn wanted)
     {
         var (view, target, device) = (_view!, wanted.Record.Target, wanted.Devices[0]);
-        var records = view.Cib.Status.Fencing.Where(record => record.Target == target).ToList();
-        var isMeantToBeOff = records.Exists(record =>
-            record is { Action: "off", State: FencingState.Succeeded } && record.CompletedAt >= wanted.Record.RequestedAt);
-        if (isMeantToBeOff || IsOn(wanted))
+        if (PowerOnRules.IsMeantToBeOff(view.Cib, wanted.Record) || PowerOnRules.IsOn(view, wanted.Record))
         {
             _switchOn.Remove(target);
             return;
         }
 
-        // Another fencing must not find one power supply on again while it switches off the other.
-        var mayBeFencedElsewhere = !view.IsActive || records.Exists(record => record.State == FencingState.Pending);
-        if (_jobs.ContainsKey(target) || _busy.ContainsKey(target) || (wanted.WasCanceled && mayBeFencedElsewhere))
+        if (_jobs.ContainsKey(target) || _busy.ContainsKey(target)
+            || (wanted.WaitsForOtherFencing && PowerOnRules.MayBeFencedElsewhere(view, target)))
         {
             After(s_formationRetryInterval, new SwitchOnDue(target));
             return;
@@ -151,25 +220,15 @@ public sealed partial class FencerActor
     }
 
     // The second half of a reboot. Devices has those that are left.
-    private sealed record SwitchOn(FencingRecord Record, ValueList<Primitive> Devices)
+    private sealed record SwitchOn(PendingPowerOn Record, ValueList<Primitive> Devices)
     {
-        public bool WasCanceled { get; init; }
-
-        // True if a running target shows that its only device is on.
-        public bool HasOneSupply { get; init; }
+        // False right after this node's own successful fencing, which leaves no reason for another.
+        public bool WaitsForOtherFencing { get; init; }
 
         public int Failures { get; init; }
-
-        public static SwitchOn After(FencingJob work, bool wasCanceled)
-        {
-            var (steps, at) = (work.Progress.Steps, work.Progress.At);
-            return new SwitchOn(work.Record, FencingMachine.LeftOff(work.Progress, isFinished: !wasCanceled))
-            {
-                WasCanceled = wasCanceled,
-                HasOneSupply = steps.Count(step => step.Attempt == steps[at].Attempt) == 1,
-            };
-        }
     }
+
+    private sealed record StorePauseOver(string Option);
 
     private sealed record SwitchOnDue(string Target);
 

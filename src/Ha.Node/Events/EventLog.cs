@@ -6,6 +6,7 @@ using Ha.Api.Replies;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Node.Events;
@@ -194,6 +195,7 @@ internal sealed class EventLog
                 with { Resource = set.ResourceId }],
         CibChange.SetProperty { Name: MemberList.Option or PatchLock.Option } set =>
             set.Reason.Length == 0 ? [] : [New("config", $"{committed.Principal} {set.Reason}")],
+        CibChange.SetProperty set when JsonRecords.Includes(set.Name) => [],
         CibChange.SetProperty set =>
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],
         CibChange.SetTicket set =>
