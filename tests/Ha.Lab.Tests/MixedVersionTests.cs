@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ha.InformationBase.Records;
 
 namespace Ha.Lab.Tests;
 
@@ -57,12 +58,9 @@ public sealed class MixedVersionTests : IDisposable
         Move(lab, to: coordinator, coordinator);
         FailOver(lab, from: coordinator, to: other, coordinator: other);
 
-        // The released build does not know the member list, and shows its first commit as an ordinary option. It
-        // also has no event for a daemon that restarted between two epochs.
+        // The released build shows a record that it does not know as an ordinary option.
         AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
-            .Where(line => !line.Contains(" set cluster-members to ", StringComparison.Ordinal))
-            .Where(line => !line.EndsWith(" restarted", StringComparison.Ordinal))
-            .Select(EventWording.Normalized)));
+            .Where(line => !line.Contains($" set {JsonRecords.Prefix}", StringComparison.Ordinal))));
         AwaitSame("CIB", host => lab.Ha(host, "config", "export") is (0, var xml) ? xml : "");
     }
 

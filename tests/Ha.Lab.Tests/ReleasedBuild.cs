@@ -9,7 +9,7 @@ namespace Ha.Lab.Tests;
 /// release is built once from the git history into artifacts/released.</summary>
 internal static class ReleasedBuild
 {
-    public const string Commit = "adef640";
+    public const string Commit = "eee7e06";
 
     private const string Variable = "HA_RELEASED_PROGRAM";
 
