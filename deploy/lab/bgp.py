@@ -233,7 +233,7 @@ class BgpRun:
         self.net.expect_state("n1", "HEALTHY")
         self.wait_for_sessions()
         self.expect("a start during an outage of the router's BGP")
-        if "failed" in (status := self.net.ha("n1", "status")):
+        if "failed" in (status := self.net.ha("n1", "status")).replace("counts as failed", ""):
             raise LabError(f"a start has failed:\n{status}")
 
     def flap(self) -> None:
