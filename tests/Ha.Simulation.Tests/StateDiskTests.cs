@@ -123,7 +123,8 @@ public sealed class StateDiskTests
         Break(scene.Cluster["n1"], isHung: true);
         scene.Cluster.Pause("n2", TimeSpan.FromHours(1), withEngine: true);
         scene.Until(() => scene.Cluster["n2"].Truth.Boots == 2);
-        scene.Stays(() => scene.Where("web") == "n1" && scene.Cluster["n2"].View is not { IsActive: true }, seconds: 300);
+        scene.Stays(
+            () => scene.Where("web") == "n1" && scene.Cluster["n2"].View is not { IsActive: true }, seconds: 300);
 
         scene.Cluster.PowerOff("n2");
         Repair(scene.Cluster["n1"]);

@@ -93,7 +93,8 @@ public sealed partial class FencerActor
         SwitchOnAfter(delay, new SwitchOn(record, devices) { WaitsForOtherFencing = wasCanceled });
     }
 
-    // Stores this daemon's unfinished reboots, takes over those of daemons that have stopped, and removes finished ones.
+    // Stores this daemon's unfinished reboots, takes over those of daemons that have stopped, and removes finished
+    // ones.
     private void UpdatePowerOnRecords()
     {
         if (_view is not { Epoch: EpochState.Active epoch, Cib: var cib })

@@ -125,8 +125,9 @@ public static class DiskFailureRules
         };
     }
 
-    /// <summary>Returns true if this node cannot write, and its disk may still list the nodes that can as fenced or shut
-    /// down. They must not continue without it (see <see cref="VoteChecks"/>), so it keeps its resources.</summary>
+    /// <summary>Returns true if this node cannot write, and its disk may still list the nodes that can as fenced or
+    /// shut down. They must not continue without it (see <see cref="VoteChecks"/>), so it keeps its
+    /// resources.</summary>
     internal static bool IsNeededByPeers(ReplicaState state) =>
         state.Disk == DiskState.Failed && VoteChecks.MayBeExcludedBy(
             state, WritableMembers(state), state.Log.Meta.FenceBasis.AddRange(state.FormerFenceBasis));

@@ -287,8 +287,8 @@ public sealed record ReplicaState
     /// <summary>True if this node cannot write its log and has stopped all its resources.</summary>
     public bool HasStoppedAll { get; init; }
 
-    /// <summary>True if <see cref="HasStoppedAll"/> has been true since this node's last epoch. The other nodes may have
-    /// committed entries without it, so fencing them no longer lets it continue.</summary>
+    /// <summary>True if <see cref="HasStoppedAll"/> has been true since this node's last epoch. The other nodes may
+    /// have committed entries without it, so fencing them no longer lets it continue.</summary>
     public bool HasHandedOver { get; init; }
 
     /// <summary>The fence basis that stays on disk until the adopted base has been written.</summary>
