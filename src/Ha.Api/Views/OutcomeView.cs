@@ -42,6 +42,11 @@ internal static class OutcomeView
                 when !resource.IsManaged || (!resource.IsWanted && resource.Id == named)
                     || (!resource.ActiveOn.IsEmpty && IsUntouched(resource.Id, before, after)) =>
                 "was not restarted",
+
+            // Nothing has failed, so the resource that this one depends on was stopped on purpose or is reported
+            // itself.
+            CibChange.Cleanup when !FailCounts.Of(after).Any()
+                && resource.Code is Cause.GroupPredecessor or Cause.ColocationWith or Cause.PartnerCannotStart => null,
             CibChange.SetMeta { Name: "target-role" or RestartRequests.Attribute } or CibChange.Cleanup =>
                 ProblemOfRunning(resource),
             CibChange.SetConfiguration => !resource.IsManaged ? null : ProblemOfRunning(resource)

@@ -31,7 +31,10 @@ internal static class PreviewView
     {
         cib = PolicyEngine.BaseOfPreview(cib, change);
         var applied = MemberRoles.Apply(cib, change);
-        var before = PolicyEngine.Plan(cib, now, withReasons: false);
+
+        // What is already planned happens without the change, unless it waits for the confirmation.
+        var planned = change is CibChange.ConfirmOff
+            ? [] : PolicyEngine.Plan(cib, now, withReasons: false).Graph.Actions;
         var isRestart = change is CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null };
         var after = change is CibChange.Cleanup ? WithProbeResults(cib, applied.Cib)
             : EndsMaintenance(change) ? RenamedResources.WithoutProbesOfNewNames(applied.Cib) : applied.Cib;
@@ -44,7 +47,7 @@ internal static class PreviewView
         foreach (var action in InOrder(plan.Graph).Where(action =>
             action.Interval == TimeSpan.Zero && action.Task != OperationName.Monitor && IsRealAction(action)
             && !(action.Task is "delete" or "lrm_delete" && removed.Contains(InstanceId.ResourceOf(action.ResourceId)))
-            && !before.Graph.Actions.Any(other => other.Key == action.Key && other.Node == action.Node)))
+            && !planned.Any(other => other.Key == action.Key && other.Node == action.Node)))
         {
             var task = action.Kind == ActionKind.Fence && change is CibChange.RequestFencing { Record: var record }
                 && record.Target == action.Node ? record.Action : action.Task;
@@ -234,7 +237,7 @@ internal static class PreviewView
             CibChange.Cleanup cleanup => cleanup.ResourceId ?? "",
             _ => "",
         };
-        var whole = TopLevelParents(cib.Configuration).GetValueOrDefault(named);
+        var whole = TopLevelParents(cib.Configuration).GetValueOrDefault(named, named);
         return [.. touched.Where(id => id != whole)];
     }
 

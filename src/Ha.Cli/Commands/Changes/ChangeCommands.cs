@@ -31,9 +31,13 @@ internal static class ChangeCommands
         {
             var resource = parsed.GetRequiredValue(name);
             var node = parsed.GetValue(to);
+
+            // To move the only resource of a promotable clone can only mean a switchover.
+            string Meant(Cib cib) => cib.Configuration.Resources.OfType<Clone>()
+                .FirstOrDefault(clone => clone.IsPromotable && clone.Child.Id == resource)?.Id ?? resource;
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: [resource],
-                cib => NameLookup.UnknownResource(cib, resource)
+                cib => NameLookup.UnknownResource(cib, resource = Meant(cib))
                     ?? (node is null ? null : NameLookup.UnknownNode(cib, node)),
                 (reason, now) => new CibChange.RequestMove(resource, node, reason, now));
         });
