@@ -15,11 +15,30 @@ internal static class PatchRules
     private const int MaxLagSeconds = 1;
 
     /// <summary>Returns why the cluster cannot spare a node now, or null if it can.</summary>
-    public static string? WhyNotReady(StatusReply status) =>
-        status.State != "HEALTHY" ? $"the cluster is {status.State}"
-        : status.Transition != "settled" ? "resources are being started or stopped"
-        : status.Databases?.FirstOrDefault(server => server is { Role: "replica", LagSeconds: null or > MaxLagSeconds })
-            is { } behind ? $"the replica of {behind.Resource} on {behind.Node} is behind its primary" : null;
+    /// <param name="status">The status.</param>
+    /// <param name="isRetry">True if the last patch of this node has failed. The node is then usually still drained,
+    /// which causes warnings of its own.</param>
+    public static string? WhyNotReady(StatusReply status, bool isRetry = false)
+    {
+        var isOwnFailure = isRetry && status.State == "DEGRADED"
+            && status.Nodes.All(node => node.State == "online" || node.Name == status.Node);
+        var isAccepted = status.Conditions is [_, ..] all && all.All(one => one.Accepted);
+        if (status.State != "HEALTHY" && !isOwnFailure && !isAccepted)
+        {
+            var keys = (status.Conditions ?? []).Where(one => !one.Accepted).Select(one => one.Cause ?? one.Key);
+            return $"the cluster is {status.State}{(keys.FirstOrDefault() is { } key ? $" ({key})" : "")}";
+        }
+
+        if (status.Transition != "settled")
+        {
+            return "resources are being started or stopped";
+        }
+
+        var behind = status.Databases?.FirstOrDefault(server =>
+            server is { Role: "replica", LagSeconds: null or > MaxLagSeconds }
+                && !(isRetry && server.Node == status.Node));
+        return behind is null ? null : $"the replica of {behind.Resource} on {behind.Node} is behind its primary";
+    }
 
     /// <summary>Returns why draining or rebooting the node would cause an outage, or null.</summary>
     public static string? WhyNeeded(Cib cib, string node, bool reboots, long now) =>

@@ -26,6 +26,9 @@ public sealed record PastEvent : HistoryItem
     /// <summary>The event category: config, plan, op, fence, member and so on.</summary>
     public string Kind { get; init; } = "";
 
+    /// <summary>What happened, for programs. Null for most events, and for those of earlier releases.</summary>
+    public string? Code { get; init; }
+
     /// <summary>The transition that the event belongs to; empty for none.</summary>
     public string Transition { get; init; } = "";
 

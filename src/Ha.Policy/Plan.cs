@@ -110,9 +110,8 @@ public sealed record ResourcePlan
     /// <see cref="Role"/>.</summary>
     public string NextRole { get; init; } = "";
 
-    /// <summary>The operation in progress and its node, such as "start on n2"; empty if there is none. An operation is
-    /// in progress as soon as its intent is committed.</summary>
-    public string InFlight { get; init; } = "";
+    /// <summary>The operation in progress; null if there is none.</summary>
+    public OperationInFlight? InFlight { get; init; }
 
     /// <summary>The resource's final placement score on each node, by node name.</summary>
     public ValueMap<Score> Scores { get; init; }
@@ -143,6 +142,11 @@ public sealed record ResourcePlan
     /// <summary>The place in the configuration that causes <see cref="Code"/>.</summary>
     public Origin Origin { get; init; }
 }
+
+/// <summary>An operation whose intent is committed, and whose result is not.</summary>
+/// <param name="Task">The operation's name, such as start.</param>
+/// <param name="Node">The node that runs it.</param>
+public sealed record OperationInFlight(string Task, string Node);
 
 /// <summary>One planned action on a resource, with the reason for it and what it waits for.</summary>
 public sealed record StepPlan

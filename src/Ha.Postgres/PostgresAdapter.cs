@@ -55,6 +55,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         RecordsOldTimeline = true,
         ReportsOwnLog = true,
         MayWriteAlone = server.Settings.Rule is { Needed: 0 } or { ContinuesWithoutStandbys: true },
+        IsAsynchronous = server.Settings.Rule.Needed == 0,
         MaxLoss = server.Settings.MaxLoss,
         Rejoin = server.Settings.Rejoin,
         SilenceTimeout = server.Settings.SilenceTimeout,

@@ -54,8 +54,12 @@ public sealed partial class AvailabilityRun : IDisposable
         };
         _configuration = Configure();
         Cluster.AddWitness(_witness = new AvailabilityWitness(Cluster, _action));
+        Cluster.AddWitness(new SimulatedPager(Cluster));
         _outages = new OutageCheck(Cluster, NoticeTime);
     }
+
+    /// <summary>The number of times that an alert about a resource was demanded.</summary>
+    public int PagesDemanded => _outages.PagesDemanded;
 
     /// <summary>The simulated cluster.</summary>
     public SimulatedCluster Cluster { get; }
@@ -141,8 +145,10 @@ public sealed partial class AvailabilityRun : IDisposable
         host.View is { Epoch: EpochState.Active active } view && active.Members.Count == _hosts.Count
         && view.Cib.Status.Nodes.All(node => node.Join == "member"));
 
-    private bool IsServed() => _configuration.Resources.All(resource =>
-        resource.Id == "power" || Cluster.World.CountOf(resource.Id) == 1);
+    private bool IsServed() => !Unserved().Any();
+
+    private IEnumerable<string> Unserved() => _configuration.Resources.Select(resource => resource.Id)
+        .Where(id => id != "power" && Cluster.World.CountOf(id) != 1);
 
     // Waits until the cluster is whole again. An administrator powers on the hosts that stay off.
     private void Recover(TimeSpan extraTime)
@@ -215,7 +221,7 @@ public sealed partial class AvailabilityRun : IDisposable
             }
 
             Cluster.Scheduler.RunFor(s_pollInterval);
-            _outages.Sample(IsServed());
+            _outages.Sample([.. Unserved()]);
         }
 
         return true;

@@ -429,7 +429,7 @@ public sealed class SeedRun : IDisposable
                 .Where(record => record.State == FencingState.Pending)
                 .Select(record => $"{record.Target} by {record.Executor}: {record.Reason}"))
             + "; resources: " + string.Join(", ", plan.Resources
-                .Where(resource => resource.Text.Length > 0 || resource.InFlight.Length > 0)
+                .Where(resource => resource.Text.Length > 0 || resource.InFlight is not null)
                 .Select(resource => $"{resource.Id} {resource.Code} {resource.Text} {resource.InFlight}"));
     }
 

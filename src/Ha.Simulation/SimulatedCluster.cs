@@ -247,6 +247,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
         };
         host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(ports)), name);
+        Pager?.Connect(host, incarnation);
     }
 
     /// <summary>Suspends a host's daemon for the given time. If <paramref name="withEngine"/> is true, the engine is
@@ -366,6 +367,9 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>Adds an observer that receives the same events as the invariant checkers.</summary>
     internal void AddWitness(Witness witness) => Witnesses = [.. Witnesses, witness];
 
+    /// <summary>Receives the alerts about conditions; null if the daemons report none, which is faster.</summary>
+    internal SimulatedPager? Pager => Witnesses.OfType<SimulatedPager>().SingleOrDefault();
+
     internal void NotifyWitnesses(Action<Witness> notify)
     {
         foreach (var witness in Witnesses)
@@ -378,6 +382,7 @@ public sealed partial class SimulatedCluster : IDisposable
     {
         if (happened is ReplicaEvent.Observed observed && host.Incarnation == incarnation)
         {
+            host.Local = host.View is { } view ? host.Local.After(observed.Event, view, host.Seconds) : host.Local;
             NotifyWitnesses(witness => witness.Observed(host, observed.Event));
         }
 
@@ -388,6 +393,7 @@ public sealed partial class SimulatedCluster : IDisposable
 
         var before = host.View;
         host.View = moved.View;
+        host.Local = host.Local.After(moved.View);
         host.ViewUpdatedAt = Scheduler.Now;
         if (before is { IsActive: true } && !moved.View.IsActive)
         {
@@ -434,6 +440,7 @@ public sealed partial class SimulatedCluster : IDisposable
         host.Daemon = null;
         host.Node = null;
         host.View = null;
+        host.Local = Api.Views.LocalFacts.None;
         NotifyWitnesses(witness => witness.DaemonEnded(host));
     }
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Ha.Actors.Replication;
+using Ha.Api.Views;
 using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
@@ -60,6 +61,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
         ? view.Seconds(running.Now, running.WallClock) : 0;
 
     internal SimulatedLink? Link { get; set; }
+
+    /// <summary>What the running daemon has observed outside the log.</summary>
+    internal LocalFacts Local { get; set; } = LocalFacts.None;
 
     internal SimulatedWatchdog? Watchdog { get; set; }
 }

@@ -61,7 +61,7 @@ public sealed class MixedVersionTests : IDisposable
         // The released build shows a record that it does not know as an ordinary option.
         AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
             .Where(line => !line.Contains($" set {JsonRecords.Prefix}", StringComparison.Ordinal))));
-        AwaitSame("CIB", host => lab.Ha(host, "config", "export") is (0, var xml) ? xml : "");
+        AwaitSame("CIB", host => lab.On(host, "/run/ha/tools/cibadmin", "-Q") is (0, var xml) ? xml : "");
     }
 
     [Theory, WithReleasedBuild(2, Engine.Embedded), WithReleasedBuild(3, Engine.Embedded)]

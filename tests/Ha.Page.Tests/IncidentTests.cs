@@ -34,6 +34,7 @@ public sealed class IncidentTests(Browser browser)
         await using var open = await OpenPage.Of(cluster, await browser.Open(width));
         var page = open.Page;
         await Expect(page.Locator(".advice li").First).ToContainTextAsync("Unable to connect/login");
+        await Expect(page.Locator(".advice li")).ToHaveCountAsync(1);
         await Browser.Picture(page, $"{width}-incident-1-status");
 
         await page.Keyboard.PressAsync("5");

@@ -77,6 +77,7 @@ public sealed class LargeClusterTests(Browser browser)
             Revision = 7,
             Epoch = 3,
             Attention = [],
+            Conditions = [],
             Nodes =
             [
                 .. Enumerable.Range(1, Nodes).Select(number => new NodeReply

@@ -12,7 +12,8 @@ internal sealed class Scene : IDisposable
 
     /// <summary>Boots the nodes n1, n2 and so on, and waits for their epoch.</summary>
     public Scene(
-        int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null)
+        int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null,
+        bool hasPager = false)
     {
         var engine = Knobs.Default.Engine with { DetectionTime = lostAfter ?? Knobs.Default.Engine.DetectionTime };
         var knobs = new Knobs { IsEmbedded = isEmbedded, Engine = engine };
@@ -20,6 +21,11 @@ internal sealed class Scene : IDisposable
         {
             WatchdogTimeout = watchdog,
         };
+        if (hasPager)
+        {
+            Cluster.AddWitness(new Invariants.SimulatedPager(Cluster));
+        }
+
         Cluster.Hosts.ToList().ForEach(host => Cluster.Boot(host.Name));
         Until(() => Cluster.Hosts.All(host =>
             host.View?.Epoch is EpochState.Active active && active.Members.Count == nodes));

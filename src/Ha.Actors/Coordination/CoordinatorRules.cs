@@ -44,7 +44,7 @@ public static class CoordinatorRules
     public static IEnumerable<CibChange> EndedMoves(Plan plan, Cib cib, long now)
     {
         // plan.Resources is filled only while a move is requested, so isQuiet is meaningful only inside the loop.
-        var isQuiet = plan.IsSettled && plan.Resources.All(resource => resource.InFlight.Length == 0);
+        var isQuiet = plan.IsSettled && plan.Resources.All(resource => resource.InFlight is null);
         foreach (var move in cib.Status.Moves)
         {
             var parts = Primitives(cib, move.ResourceId).ToHashSet(StringComparer.Ordinal);
@@ -83,7 +83,7 @@ public static class CoordinatorRules
             && entry.LastChange > at);
 
     private static bool HasArrived(MoveRequest move, ResourcePlan resource, ValueList<string> places) =>
-        places.Count >= 1 && (places.Count == 1 || resource.IsCloned) && resource.InFlight.Length == 0
+        places.Count >= 1 && (places.Count == 1 || resource.IsCloned) && resource.InFlight is null
         && (move.ToNode is { } to ? places.Contains(to) : !places.Any(move.FromNodes.Contains));
 
     /// <summary>Returns true if a plan made for an unchanged CIB is still valid. An empty plan stays valid until its

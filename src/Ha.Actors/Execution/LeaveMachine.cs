@@ -251,7 +251,7 @@ public static class LeaveMachine
         view.Cib.Configuration.Nodes.Where(node => node.Kind == NodeKind.Member)
             .Sum(node => node.Name != view.Self && view.LinkMembers.Contains(node.Name) ? node.Votes : -node.Votes) <= 0
         && PolicyEngine.Plan(view.Cib, seconds) is var plan
-        && (plan.Resources.Any(resource => resource.InFlight.Length > 0)
+        && (plan.Resources.Any(resource => resource.InFlight is not null)
             || plan.Graph.Ready().Any(action => action.Kind == ActionKind.Operation && action.Node != view.Self));
 
     // Ignores later requests, so that the retries of a failing device do not prolong the shutdown. The agent of a
@@ -269,7 +269,7 @@ public static class LeaveMachine
     // remaining stops.
     private static bool IsBlockedByUnmanaged(ReplicaView view, long seconds) =>
         PolicyEngine.Plan(view.Cib, seconds) is { IsSettled: true } plan && !plan.Nodes.Any(node => node.IsUnclean)
-        && plan.Resources.All(resource => resource.InFlight.Length == 0 && !resource.FailedOn.Contains(view.Self));
+        && plan.Resources.All(resource => resource.InFlight is null && !resource.FailedOn.Contains(view.Self));
 
     // In maintenance mode, the node withdraws its watchdog promise within a second. Wait for that, because a watchdog
     // that other nodes rely on must stay armed.

@@ -4,7 +4,7 @@ namespace Ha.Actors.Runtime;
 
 /// <summary>Extension members that give actors their clocks and run their background work. Actors must not use other
 /// clocks or start tasks directly, because the simulation could not control those.</summary>
-internal static class ActorContexts
+public static class ActorContexts
 {
     extension(IActorContext context)
     {

@@ -1,10 +1,11 @@
 using System.Globalization;
+using Ha.Api.Health;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Alerts;
 
 /// <summary>A cluster event that can trigger an alert.</summary>
-/// <param name="Kind">Pacemaker's alert kind: node, fencing, resource or attribute.</param>
+/// <param name="Kind">Condition, or one of Pacemaker's kinds: node, fencing, resource or attribute.</param>
 /// <param name="Node">The node that the event concerns.</param>
 /// <param name="Details">Further environment variables for alert agents, keyed by name without the CRM_alert_
 /// prefix.</param>
@@ -59,17 +60,21 @@ internal static class AlertChecks
         CibChange.SetProperty { Name: PatchLock.Option } set
             when PatchLock.Parse(set.Value) is { Phase: PatchPhase.Failed } failed =>
             [OfNode(failed.Node, "patch-failed", failed.FailureText)],
+        CibChange.SetProperty when ConditionChange.Of(change) is { } condition =>
+            [ConditionAlerts.Of(condition), .. ConditionAlerts.AsMonitorResult(condition)],
         // Attributes whose names start with # are internal.
         CibChange.SetAttribute set when !set.Name.StartsWith('#') => [new AlertEvent("attribute", set.Node, Map(
             ("attribute_name", set.Name), ("attribute_value", set.Value ?? "")))],
         _ => [],
     };
 
-    /// <summary>True if the alert subscribes to this event. Attribute events must be selected explicitly.</summary>
+    /// <summary>True if the alert subscribes to this event. Attributes and conditions must be selected
+    /// explicitly.</summary>
     public static bool IsSubscribed(Alert alert, AlertEvent happened) => happened.Kind switch
     {
         "attribute" => alert.Events.Contains("attributes")
             && (alert.Attributes.IsEmpty || alert.Attributes.Contains(happened.Details["attribute_name"])),
+        ConditionAlerts.Kind => ConditionAlerts.IsSubscribed(alert, happened),
         "fencing" => alert.Events.IsEmpty || alert.Events.Contains("fencing"),
         var kind => alert.Events.IsEmpty || alert.Events.Contains(kind + "s"),
     };
@@ -121,6 +126,6 @@ internal static class AlertChecks
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static ValueMap<string> Map(params (string Name, string Value)[] values) =>
+    internal static ValueMap<string> Map(params (string Name, string Value)[] values) =>
         values.ToValueMap(pair => pair.Name, pair => pair.Value);
 }

@@ -1,5 +1,6 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Alerts;
@@ -10,7 +11,11 @@ namespace Ha.Api.Alerts;
 /// <param name="Resource">The resource that it concerns; empty for none.</param>
 /// <param name="Text">The event's description.</param>
 /// <param name="Alert">The alert that this node sends; null for none.</param>
-internal sealed record OutageEvent(string Kind, string Node, string Resource, string Text, AlertEvent? Alert);
+internal sealed record OutageEvent(string Kind, string Node, string Resource, string Text, AlertEvent? Alert)
+{
+    /// <summary>See <see cref="EventReply.Code"/>.</summary>
+    public string? Code { get; init; }
+}
 
 /// <summary>Derives events and alerts from a node's own observations. Pure functions.</summary>
 internal static class OutageEvents
@@ -21,9 +26,6 @@ internal static class OutageEvents
 
     /// <summary>The node states in the alerts about quorum.</summary>
     public const string QuorumLost = "quorum-lost", QuorumRegained = "quorum-regained";
-
-    /// <summary>The end of the text of an operation that the log does not have.</summary>
-    public const string UnloggedSuffix = "had no quorum at the time)";
 
     /// <summary>Returns the event for an observation of the node whose state is <paramref name="view"/>.</summary>
     public static OutageEvent Of(LocalEvent observed, ReplicaView view) => observed switch
@@ -39,7 +41,10 @@ internal static class OutageEvents
             record.State == FencingState.Succeeded
                 ? $"fencing of {record.Target} succeeded using {record.Device}"
                 : $"fencing of {record.Target} failed: {record.Error}",
-            AlertChecks.OfFencing(record, record.State == FencingState.Succeeded, record.Error)),
+            AlertChecks.OfFencing(record, record.State == FencingState.Succeeded, record.Error))
+        {
+            Code = record.State == FencingState.Succeeded ? EventCodes.NodeFenced : null,
+        },
         LocalEvent.OperationEnded { Result: var result } => OfResult(result),
         LocalEvent.PeerProblemChanged { IsOver: false, Problem: var problem } =>
             OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
@@ -72,6 +77,9 @@ internal static class OutageEvents
         var outcome = result.Failure is null ? "ok" : $"failed: {alert.Details["desc"]}";
         return new OutageEvent(
             "op", result.Node, result.ResourceId,
-            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome} ({result.Node} {UnloggedSuffix}", alert);
+            $"{result.Entry.Operation} {result.ResourceId} on {result.Node} {outcome} ({result.Node} had no quorum at the time)", alert)
+        {
+            Code = EventCodes.UnloggedOperation,
+        };
     }
 }

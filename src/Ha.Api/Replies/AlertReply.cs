@@ -13,7 +13,7 @@ internal sealed record AlertReply
     /// <summary>The time of the event in ISO 8601 format (UTC, with milliseconds).</summary>
     public required string At { get; init; }
 
-    /// <summary>The event kind: node, fencing, resource or attribute.</summary>
+    /// <summary>The event kind: condition, node, fencing, resource or attribute.</summary>
     public required string Kind { get; init; }
 
     public required string Node { get; init; }

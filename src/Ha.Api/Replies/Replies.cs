@@ -32,6 +32,13 @@ internal sealed record StatusReply
     /// <summary>Problems that need the administrator's attention, most severe first.</summary>
     public required IReadOnlyList<AttentionReply> Attention { get; init; }
 
+    /// <summary>The same problems with their codes and causes, and the chosen risks. Null from an older
+    /// daemon.</summary>
+    public IReadOnlyList<ConditionReply>? Conditions { get; init; }
+
+    /// <summary>The level that all members have reached; null until it is known.</summary>
+    public int? FeatureLevel { get; init; }
+
     public required IReadOnlyList<NodeReply> Nodes { get; init; }
 
     public required IReadOnlyList<ResourceReply> Resources { get; init; }
@@ -149,6 +156,9 @@ internal sealed record WhyReply
     /// <summary>The causes, with the decisive cause first.</summary>
     public required IReadOnlyList<CauseReply> Causes { get; init; }
 
+    /// <summary>The conditions of the resource or node, and their causes; omitted if there are none.</summary>
+    public IReadOnlyList<ConditionReply>? Conditions { get; init; }
+
     /// <summary>The resource's score on each node.</summary>
     public required IReadOnlyList<NodeScoreReply> Scores { get; init; }
 
@@ -215,6 +225,9 @@ internal sealed record EventReply
     public required string Text { get; init; }
 
     public required string Cause { get; init; }
+
+    /// <summary>One of the <see cref="EventCodes"/>, or the code of a condition; omitted for other events.</summary>
+    public string? Code { get; init; }
 
     /// <summary>The user who caused the event; empty if the cluster acted on its own.</summary>
     public string Who { get; init; } = "";
@@ -408,6 +421,8 @@ internal sealed record CompletionReply
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusReply))]
+[JsonSerializable(typeof(ConditionsReply))]
+[JsonSerializable(typeof(RecordsReply))]
 [JsonSerializable(typeof(WhyReply))]
 [JsonSerializable(typeof(EventsReply))]
 [JsonSerializable(typeof(RevisionsReply))]

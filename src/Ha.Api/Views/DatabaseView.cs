@@ -98,9 +98,12 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
            select database.Id,
     ];
 
-    private bool ContinuesAlone => Cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
-        .Any(one => one.Id == Id
-            && Cib.Configuration.WithTemplate(one).Parameters.FindFirst("when_alone")?.Value == "go-on");
+    /// <summary>Returns a parameter of the resource, or null if it is not set.</summary>
+    public string? Parameter(string name) => Cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+        .Where(one => one.Id == Id).Select(one => Cib.Configuration.WithTemplate(one).Parameters.FindFirst(name)?.Value)
+        .FirstOrDefault();
+
+    private bool ContinuesAlone => Parameter("when_alone") == "go-on";
 
     private DatabaseReply ServerOn(string node)
     {

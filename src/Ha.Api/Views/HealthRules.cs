@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.Vip.Bgp;
@@ -63,14 +64,14 @@ internal static class HealthRules
     /// scheduler ignores in maintenance mode.</summary>
     public static ResourcePlan WithLocalResults(ReplicaView view, ResourcePlan resource, LocalFacts local) =>
         local.ResultOf(resource.Id) is not { } result ? WithUnmanagedFailures(view.Cib, resource)
-        : result.Failure is not null ? resource with { FailedOn = [view.Self], InFlight = "" }
+        : result.Failure is not null ? resource with { FailedOn = [view.Self], InFlight = null }
         : view.IsActive ? resource
         : resource with
         {
             ActiveOn = local.HasStopped(resource.Id) ? Without(resource.ActiveOn, view.Self) : resource.ActiveOn,
             PromotedOn = Without(resource.PromotedOn, view.Self),
             FailedOn = Without(resource.FailedOn, view.Self),
-            InFlight = "",
+            InFlight = null,
         };
 
     /// <summary>True if a local result is a failure that the CIB does not show yet. An epoch can be active and still
@@ -106,7 +107,7 @@ internal static class HealthRules
     /// because they or their dependents are in maintenance mode.</summary>
     public static IEnumerable<ResourcePlan> UnstoppableResources(Cib cib, Plan plan) =>
         plan.IsSettled && !StatusView.IsInMaintenance(cib)
-            ? plan.Resources.Where(one => one is { IsWanted: false, ActiveOn.IsEmpty: false, InFlight: "" }) : [];
+            ? plan.Resources.Where(one => one is { IsWanted: false, ActiveOn.IsEmpty: false, InFlight: null }) : [];
 
     /// <summary>Returns the resources that cannot fail over, because a failure has banned them from every other online
     /// node.</summary>
@@ -143,7 +144,7 @@ internal static class HealthRules
                     || resource.FailedOn.Contains(name) || WasAbsent(view.Cib.Status.Find(name), local)
                     || IsLeftOut(view, name)
                     || IsChangingRole(resource, name) || RoutedAddressRules.IsUnadvertised(view.Cib, resource.Id, name))
-                || (!resource.IsCloned && resource.InFlight.StartsWith("start", StringComparison.Ordinal)));
+                || (!resource.IsCloned && resource.InFlight?.Task == OperationName.Start));
         }
 
         return resource.IsWanted && (serving.IsEmpty
@@ -163,14 +164,15 @@ internal static class HealthRules
 
     // The scheduler counts an instance as started or promoted from the beginning of the operation.
     private static bool IsChangingRole(ResourcePlan resource, string node) => resource.Instances.Any(instance =>
-        instance.InFlight.Split(' ') is ["start" or "promote" or "demote", "on", var name] && name == node);
+        instance.InFlight is { Task: OperationName.Start or OperationName.Promote or OperationName.Demote } running
+        && running.Node == node);
 
     // True if the host is unreachable, or has been since its daemon last ran. It may have rebooted meanwhile.
     // MemberSince also stays 0 if the host came up before its daemon, so the events decide where they can.
     private static bool WasAbsent(NodeState? state, LocalFacts local) => state is { IsMember: false }
         || (state is { IsProcessUp: false, MemberSince: 0, Name: var name } && local.Events()
-            .LastOrDefault(item => item.Text == $"{name} joined" || item.Text == $"{name} was lost")
-            ?.Text != $"{name} joined");
+            .LastOrDefault(item => item.Node == name && item.Code is EventCodes.NodeJoined or EventCodes.NodeLost)
+            ?.Code != EventCodes.NodeJoined);
 
     // A node that is left out has no quorum, so it stops its resources.
     private static bool IsLeftOut(ReplicaView view, string node) =>

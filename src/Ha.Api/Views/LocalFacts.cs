@@ -1,3 +1,4 @@
+using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
@@ -31,6 +32,38 @@ internal sealed record LocalFacts
 
     /// <summary>Returns the recent events, oldest first.</summary>
     public Func<IReadOnlyList<EventReply>> Events { get; init; } = static () => [];
+
+    /// <summary>See <see cref="SettledRules.HasNothingToStart"/>.</summary>
+    public bool IsLogQuiet { get; init; } = true;
+
+    /// <summary>Returns the facts after an observation at a time in Unix seconds.</summary>
+    public LocalFacts After(LocalEvent observed, ReplicaView view, long now) => observed switch
+    {
+        _ when view.IsActive => this,
+        LocalEvent.OperationEnded ended => WithUncommitted(ended.Result),
+        LocalEvent.NodeLost lost => this with { LostAt = LostAt.SetItem(lost.Node, now) },
+        LocalEvent.QuorumLost => this with { HasLostQuorum = true },
+        _ => this,
+    };
+
+    /// <summary>Returns the facts without those that a new view has made obsolete.</summary>
+    public LocalFacts After(ReplicaView view)
+    {
+        if (!view.IsActive)
+        {
+            return this with { LostAt = view.Hosts.Aggregate(LostAt, (lost, node) => lost.Remove(node)) };
+        }
+
+        return WasActive && !HasLostQuorum && Results.IsEmpty && LostAt.IsEmpty ? this : new LocalFacts
+        {
+            WasActive = true,
+            Results = Results.Where(one => HealthRules.IsUncommittedFailure(view.Cib, one)).ToValueList(),
+        };
+    }
+
+    /// <summary>Returns the facts with a result that is not committed yet.</summary>
+    public LocalFacts WithUncommitted(CibChange.RecordResult result) =>
+        this with { Results = Results.Where(one => one.ResourceId != result.ResourceId).Append(result).ToValueList() };
 
     /// <summary>Returns the last local result of a primitive or one of its instances, or null.</summary>
     public CibChange.RecordResult? ResultOf(string resource) =>

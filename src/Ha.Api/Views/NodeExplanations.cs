@@ -13,8 +13,6 @@ internal static class NodeExplanations
     /// <summary>The state of a node whose kernel responds while its daemon does not.</summary>
     public const string DaemonDown = "its host is up but its ha daemon is not responding";
 
-    private const string ShutDown = "it shut down cleanly";
-
     /// <summary>Returns the plan with more precise reasons for its pending and offline nodes.</summary>
     /// <param name="view">This node's view of the cluster.</param>
     /// <param name="plan">The scheduler's plan.</param>
@@ -68,15 +66,14 @@ internal static class NodeExplanations
     {
         if (node.Code != Cause.NodePending)
         {
-            return HasLeft(view, node) ? Departure(node.Name, events()) : null;
+            return HasLeft(view, node) ? Describe(Departure(node.Name, events())) : null;
         }
 
         // A daemon can join one more epoch before it has seen that its shutdown is recorded.
         if (!IsConnected(view, node.Name) && view.Cib.Status.Find(node.Name) is { Expected: "down" }
-            && Departure(node.Name, events()) is var departure
-            && departure.StartsWith(ShutDown, StringComparison.Ordinal))
+            && Departure(node.Name, events()) is { Code: EventCodes.NodeLeft } departure)
         {
-            return departure;
+            return Describe(departure);
         }
 
         return Has(view, node.Name, PeerProblemKind.LogUnwritable) ? "it cannot write the cluster state (CIB) to disk"
@@ -89,25 +86,21 @@ internal static class NodeExplanations
         && !IsConnected(view, node.Name) && view.Cib.Status.Find(node.Name) is { Expected: "down", IsRemote: false };
 
     // The CIB has the same state for a fenced node as for one that shut down, so only the events can distinguish them.
-    private static string Departure(string node, IReadOnlyList<EventReply> events)
-    {
-        foreach (var item in events.Reverse().TakeWhile(item => item.Text != $"{node} joined"))
-        {
-            var what = item.Kind switch
-            {
-                "member" when item.Text == $"{node} left cleanly" => ShutDown,
-                "fence" when item.Text.StartsWith($"fencing of {node} succeeded", StringComparison.Ordinal) => "it was fenced",
-                "fence" when item.Text.Contains($"confirmed that {node} is powered off", StringComparison.Ordinal) =>
-                    "it was manually confirmed as powered off",
-                _ => null,
-            };
-            if (what is not null)
-            {
-                return item.At.Length < 19 ? what : $"{what} at {item.At[..10]} {item.At[11..19]} UTC";
-            }
-        }
+    private static EventReply? Departure(string node, IReadOnlyList<EventReply> events) => events.Reverse()
+        .Where(item => item.Node == node).TakeWhile(item => item.Code != EventCodes.NodeJoined)
+        .FirstOrDefault(
+            item => item.Code is EventCodes.NodeLeft or EventCodes.NodeFenced or EventCodes.NodeConfirmedOff);
 
-        return "it was shut down or fenced";
+    private static string Describe(EventReply? departure)
+    {
+        var what = departure?.Code switch
+        {
+            EventCodes.NodeLeft => "it shut down cleanly",
+            EventCodes.NodeFenced => "it was fenced",
+            EventCodes.NodeConfirmedOff => "it was manually confirmed as powered off",
+            _ => "it was shut down or fenced",
+        };
+        return departure?.At is { Length: >= 19 } at ? $"{what} at {at[..10]} {at[11..19]} UTC" : what;
     }
 
     private static ValueList<ResourcePlan> Reworded(ValueList<ResourcePlan> resources, NodePlan from, NodePlan to) =>

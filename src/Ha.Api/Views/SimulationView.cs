@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -160,9 +161,8 @@ internal static class SimulationView
             .Where(resource => resource.IsWanted)
             .GroupBy(resource => InstanceId.ResourceOf(resource.Id), StringComparer.Ordinal)
             .Any(alike => alike.All(resource => resource.ActiveOn.IsEmpty));
-        return isDown ? "DOWN"
-            : AttentionOf(report).Any() || report.Resources.Any(HasProblem) ? "DEGRADED"
-            : "HEALTHY";
+        var isDegraded = AttentionOf(report).Any() || report.Resources.Any(HasProblem);
+        return Verdict.Of([isDown ? Severity.Critical : Severity.Info, isDegraded ? Severity.Warning : Severity.Info]);
     }
 
     private static IEnumerable<string> ProblemsOf(PolicyReport report) => report.Resources

@@ -1,11 +1,11 @@
 using System.Globalization;
-using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Api.Health;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources.Fencing;
 using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Api.Views;
@@ -15,30 +15,36 @@ namespace Ha.Api.Views;
 internal static class StatusView
 {
     public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null) =>
-        BalancerView.With(MemberStatusView.With(OfPlan(view, plan, now, local), view), view.Cib, view.IsActive);
+        MemberStatusView.With(Of(new HealthInput(view, plan, now, local ?? LocalFacts.None)), view);
 
-    private static StatusReply OfPlan(ReplicaView view, Plan plan, long now, LocalFacts? local)
+    private static StatusReply Of(HealthInput input)
     {
-        local ??= LocalFacts.None;
-        plan = NodeExplanations.AddTo(view, plan, local.Events);
+        var (view, plan, now, local) = input;
         var cib = view.Cib;
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
         var resources = cib.Configuration.Resources
             .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
-        var attention = Attention(view, plan).Concat(ResourceNotes.Attention(cib, plan, now)).ToList();
+        var conditions = Conditions.Of(input);
         var nodes = NodesOf(view, plan, coordinator, local)
             .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view));
         return new StatusReply
         {
             Cluster = cib.Configuration.ClusterName,
-            State = StateOf(view, resources, attention.Count > 0),
+            State = Verdict.Of(conditions.Select(one => one.Kind.Severity)),
             Node = view.Self,
             Quorate = HealthRules.IsQuorate(view, local),
             Coordinator = coordinator,
             FencingEnabled = cib.Configuration.IsFencingEnabled,
             Revision = cib.Revision,
             Epoch = view.Epoch is EpochState.Active one ? one.Number : 0,
-            Attention = attention,
+            Attention =
+            [
+                .. conditions.Where(one => one.Kind.Severity > Severity.Info)
+                    .Select(one => new AttentionReply(one.Text, one.Next)),
+            ],
+            Conditions = Conditions.Replies(conditions, cib.Configuration),
+            FeatureLevel = FeatureLevels.Of(cib),
+            Balancers = view.IsActive ? BalancerView.OfDirectors(cib) : null,
             Nodes = nodes,
             NodesOnline = CountOnline(view, nodes),
             NodesTotal = nodes.Count,
@@ -48,8 +54,7 @@ internal static class StatusView
                 one => one.Servers()).ToList() is [_, ..] servers
                 ? servers : null,
             Transition = view.Epoch is EpochState.Inactive ? "this status may be out of date"
-                : plan.IsSettled && plan.Resources.All(resource => resource.InFlight.Length == 0) ? "settled"
-                : "in transition",
+                : input.IsSettled ? "settled" : "in transition",
             Token = TokenOf(view, local),
         };
     }
@@ -75,6 +80,7 @@ internal static class StatusView
         _ => "",
     }
         + string.Concat(view.PeerProblems.Select(problem => $"-{problem.Node}{problem.Kind}{problem.Address}"))
+        + (local is { IsLogQuiet: false } && SettledRules.FollowsOtherRelease(view) ? "-busy" : "")
         + (view.UnloggedFencing is [.., var last] ? $"-{last.Id}{last.State}" : "")
         + (view.IsActive ? local?.Results is [.., var failure] ? $"-{failure.ResourceId}" : "" : $"-{view.LinkMembers.Count}-{view.Hosts.Count}-{local?.Results.Sum(one => one.At) ?? 0}-{local?.LostAt.Count ?? 0}");
 
@@ -119,184 +125,6 @@ internal static class StatusView
 
     private static IEnumerable<ResourceReply> WithMembers(ResourceReply resource) =>
         resource.Members.SelectMany(WithMembers).Prepend(resource);
-
-    private static string StateOf(ReplicaView view, List<ResourceReply> resources, bool hasAttention) =>
-        resources.Exists(resource => resource.Down) || (view.IsActive && ShutdownRules.IsClusterStopping(view.Cib)
-            && resources.Exists(resource => resource is { Kind: not "fencing", On.Count: 0 })) ? "DOWN"
-        : !view.IsActive ? "UNKNOWN"
-        : hasAttention ? "DEGRADED"
-        : "HEALTHY";
-
-    private static IEnumerable<AttentionReply> Attention(ReplicaView view, Plan plan) =>
-        AttentionToMembership(view, plan).Concat(AttentionToState(view, plan))
-            .Concat(FenceReadinessView.Attention(view.Cib)).Concat(HostNotes.FullDisks(view.Cib))
-            .Concat(view.IsActive ? HostNotes.BrokenLinks(view.Cib, view.Self) : [])
-            .Concat(AttentionToResources(view.Cib, plan));
-
-    private static IEnumerable<AttentionReply> AttentionToMembership(ReplicaView view, Plan plan)
-    {
-        foreach (var failed in HealthRules.FailedFencing(view, plan))
-        {
-            yield return new AttentionReply(
-                $"Fencing of {failed.Target} failed: {failed.Error}",
-                NodeExplanations.IsInMinority(view) ? ""
-                : view.Cib.Status.Find(failed.Target) is { Expected: "down" } && !HealthRules.IsLost(plan, failed.Target)
-                    ? $"{failed.Target} has shut down cleanly, so it needs no fencing now. 'ha fence history' shows when the attempt was made."
-                : $"Power off {failed.Target}, verify that it is off, then run 'ha node confirm-off {failed.Target}'.");
-        }
-
-        // A problem with a peer comes first, because it is usually the cause of the lost quorum.
-        foreach (var problem in view.PeerProblems)
-        {
-            yield return new AttentionReply(problem.Text, "");
-        }
-
-        if (view.Epoch is EpochState.Inactive inactive)
-        {
-            var running = HealthRules.RunningPeers(view);
-            var isOnlyCause = running.Count > 0 && !view.Cib.Configuration.Nodes.IsEmpty && view.Cib.Configuration.Nodes
-                .All(one => one.Name == view.Self || view.LinkMembers.Contains(one.Name) || running.Contains(one.Name));
-            yield return new AttentionReply(
-                isOnlyCause
-                    ? $"No quorum, because this node cannot connect to {string.Join(" or ", running)} (a blocked port or a different cluster key, as reported above). "
-                        + $"Do not confirm {string.Join(" or ", running)} as powered off (ha node confirm-off), because ha is still running there."
-                    : inactive.Reason,
-                "");
-        }
-    }
-
-    private static IEnumerable<AttentionReply> AttentionToState(ReplicaView view, Plan plan)
-    {
-        var cib = view.Cib;
-        if (!cib.Configuration.IsFencingEnabled)
-        {
-            yield return new AttentionReply(
-                "Fencing is disabled, so a split brain can corrupt data.", "Set 'fencing-enabled = true' in cluster.conf.");
-        }
-
-        if (BooleanText.IsTrue(cib.Configuration.Property(ShutdownRules.StopAllOption)))
-        {
-            yield return ShutdownRules.IsClusterStopping(cib)
-                ? new AttentionReply("No resource may run, because 'ha cluster stop' is running or was interrupted.", "ha cluster stop --cancel")
-                : new AttentionReply("No resource may run, because the cluster option stop-all-resources is set.", "Remove stop-all-resources from cluster.conf, and run 'ha apply'.");
-        }
-
-        var isPaused = IsInMaintenance(cib);
-        if (isPaused)
-        {
-            yield return new AttentionReply("The cluster is in maintenance mode. Resources are not started, stopped or monitored.", "ha resume");
-        }
-
-        // Without an epoch, the committed state of a node that must be fenced may be older than its last join.
-        foreach (var node in plan.Nodes.Where(node => !node.IsOnline || node.IsUnclean || node.IsStandby
-            || (node.IsMaintenance && !isPaused))
-            .ExceptBy(HealthRules.UnloggedFailures(view).Select(record => record.Target), node => node.Name))
-        {
-            yield return node.Code == Cause.OnFailStandby
-                ? new AttentionReply($"{node.Name} is in standby: {node.Reason}", FeasibilityView.CleanupCommand(cib, node.Name))
-                : node.IsMaintenance && cib.Status.Find(node.Name) is { IsProcessUp: not true } state
-                ? new AttentionReply(
-                    $"{(state.IsMember == true ? $"ha is not running on {node.Name}" : $"{node.Name} is offline")}."
-                        + (MaintenanceRules.IsInMaintenanceUntilRestart(state) ? " The node's resources are unmanaged until ha is started on it again."
-                            : state.Expected == "member" ? " The node will be fenced when maintenance mode ends." : ""),
-                    state.IsMember == true ? $"Run 'systemctl start ha' on {node.Name}."
-                        : $"Power on {node.Name} or repair its network, and check that ha is running there.")
-                : new AttentionReply(
-                    $"{node.Name} is {(node.IsMaintenance && !isPaused ? "in maintenance mode" : StateText(node))}{ReasonSuffix(node)}",
-                    SuggestedCommand(view, node));
-        }
-
-        foreach (var name in plan.Nodes.Where(node => node is { IsOnline: true, IsUnclean: false })
-            .Select(node => node.Name).Where(name => IsWithoutFencing(cib, name)))
-        {
-            yield return new AttentionReply(
-                $"{name} cannot be fenced. It has no fence device and has not reported a working watchdog. If it fails, no resource fails over until you confirm that it is powered off.", $"ha check  (on {name})");
-        }
-
-        if (cib.Configuration is { IsFencingEnabled: true, Nodes.Count: > 1, Resources.IsEmpty: false }
-            && Witnesses.OtherNodes(cib.Configuration).Select(node => node.Name)
-                .Where(name => FencingDevices.Attempts(cib.Configuration, name).IsEmpty).ToList() is [_, ..] uncovered)
-        {
-            yield return new AttentionReply(
-                $"No fence device covers {string.Join(", ", uncovered)}. If such a node fails, no resource fails over until you confirm that it is powered off."
-                    + (WatchdogPromise.ConfiguredTimeout(cib.Configuration) is not null
-                        && !WatchdogPromise.ToleratesOneFailure(WatchdogPromise.VotesOf(cib))
-                        ? " Watchdog fencing is off, because the votes are distributed so that the failure of one node can cost quorum." : ""),
-                "ha fence targets");
-        }
-    }
-
-    private static IEnumerable<AttentionReply> AttentionToResources(Cib cib, Plan plan)
-    {
-        foreach (var resource in RestartRequests.Of(cib.Configuration))
-        {
-            yield return new AttentionReply($"{resource.Id} is being restarted", "ha events -f");
-        }
-
-        foreach (var resource in plan.Resources.Where(resource => resource.Code.Length > 0 && resource.IsWanted
-            && resource.Code is not (Cause.MaintenanceCluster or Cause.TargetUnpromoted)
-            && (resource.Code is not Cause.Running || resource.InFlight.Split(' ')[0] is "start" or "stop")))
-        {
-            var change = WhyAnswer.PlannedChange(resource) is { } planned ? $" {planned}" : "";
-            yield return new AttentionReply($"{resource.Id}{change}: {resource.Text}", $"ha why {resource.Id}");
-        }
-
-        foreach (var resource in HealthRules.UnstoppableResources(cib, plan))
-        {
-            yield return new AttentionReply(
-                $"{resource.Id} should be stopped, but may still be running on {string.Join(", ", resource.ActiveOn)}, and the cluster is not stopping it. "
-                    + "Possible causes are a failed stop and maintenance mode; the command ha why shows the actual cause.",
-                $"ha why {resource.Id}");
-        }
-
-        foreach (var (resource, node) in HealthRules.IgnoredFailures(cib, plan))
-        {
-            yield return new AttentionReply(
-                $"The monitor of {resource} fails on {node}, but the cluster is configured to ignore the failure.", $"ha restart {resource}  (run this to recover {resource})");
-        }
-
-        foreach (var (resource, nodes) in HealthRules.WithoutSpareNode(cib, plan))
-        {
-            yield return new AttentionReply(
-                $"{resource} cannot fail over, because earlier failures have banned it from every other online node ({nodes}). Correct the cause, then clear the failure.", $"ha cleanup {resource}");
-        }
-
-        foreach (var server in DatabaseView.All(cib).SelectMany(database => database.Servers())
-            .Where(server => server.Role == "unknown" && cib.Status.Find(server.Node) is { IsProcessUp: true }))
-        {
-            yield return new AttentionReply(
-                $"{server.Resource} on {server.Node}: the agent has not yet reported whether the database server is a primary or a replica", $"ha why {server.Resource}");
-        }
-
-        foreach (var note in AgentNotes.Of(cib))
-        {
-            yield return new AttentionReply(
-                $"{note.ResourceId} on {note.Node}: {note.Text}", $"ha why {note.ResourceId}");
-        }
-    }
-
-    // True if the node cannot be fenced at present: its only fencing method is its own watchdog, and it has not
-    // published that the watchdog is working (see WatchdogPromise).
-    private static bool IsWithoutFencing(Cib cib, string node) => WatchdogPromise.IsUsable(cib.Configuration)
-        && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
-        && !FencingDevices.Attempts(cib.Configuration, node).Any(devices => !devices.Any(FencingDevices.IsWatchdog));
-
-    private static string StateText(NodePlan node) =>
-        NodeState(node) == "drained" ? "drained (in standby)" : NodeState(node);
-
-    private static string ReasonSuffix(NodePlan node) =>
-        node.Reason.Length == 0 || node.IsMaintenance || node.IsStandby || node.Reason == $"it is {NodeState(node)}"
-            ? ""
-            : $": {node.Reason}";
-
-    private static string SuggestedCommand(ReplicaView view, NodePlan node) =>
-        NodeExplanations.NeedsStart(view, node) ? $"Power on {node.Name} if it is off, and run 'systemctl start ha' there."
-        : node.IsStandby && PatchLock.Of(view.Cib) is { Phase: not PatchPhase.Failed } patch && patch.Node == node.Name
-            ? ""
-        : node.IsStandby ? $"ha node undrain {node.Name}"
-        : node.IsMaintenance && !IsInMaintenance(view.Cib) ? $"ha node maintenance {node.Name} --off"
-        : node.IsUnclean ? $"ha why {node.Name}"
-        : "";
 
     /// <summary>True if the whole cluster is in maintenance mode.</summary>
     public static bool IsInMaintenance(Cib cib) =>
@@ -353,7 +181,7 @@ internal static class StatusView
         Note = node.IsStandby || node.IsMaintenance ? "" : node.Reason,
     };
 
-    private static string NodeState(NodePlan node) =>
+    public static string NodeState(NodePlan node) =>
         node.IsUnclean ? "unclean"
         : node.IsPending ? "pending"
         : !node.IsOnline ? "offline"
@@ -422,13 +250,13 @@ internal static class StatusView
         null => "unknown",
         { IsBlocked: true } => "blocked",
         { FailedOn.IsEmpty: false } => "failed",
-        { InFlight: var flight } when flight.StartsWith("start", StringComparison.Ordinal) => "starting",
-        { InFlight: var flight } when flight.StartsWith("stop", StringComparison.Ordinal) => "stopping",
-        { InFlight: var flight } when flight.StartsWith("promote", StringComparison.Ordinal) => "promoting",
-        { InFlight: var flight } when flight.StartsWith("demote", StringComparison.Ordinal) => "demoting",
+        { InFlight.Task: OperationName.Start } => "starting",
+        { InFlight.Task: OperationName.Stop } => "stopping",
+        { InFlight.Task: OperationName.Promote } => "promoting",
+        { InFlight.Task: OperationName.Demote } => "demoting",
         { PromotedOn.IsEmpty: false } => "promoted",
         { ActiveOn.IsEmpty: false } => "started",
-        { InFlight: var flight } when flight.StartsWith("monitor", StringComparison.Ordinal) => "unknown",
+        { InFlight.Task: OperationName.Monitor } => "unknown",
         _ => "stopped",
     };
 

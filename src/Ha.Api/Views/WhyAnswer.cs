@@ -286,7 +286,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         _ when resource.FailedOn == resource.ActiveOn => $"{resource.Id} has failed on {CauseText.Join(resource.FailedOn)}",
         { Code: Cause.WaitsForFencing or Cause.NodeUnclean, ActiveOn: [var node] } when node == resource.Subject =>
             $"{resource.Id} was last known to be running on {node}{(resource.Code == Cause.WaitsForFencing ? " and cannot be recovered yet" : "")}",
-        { Code: Cause.Running, ActiveOn: [var node] } when resource.InFlight == $"{OperationName.Start} on {node}" =>
+        { Code: Cause.Running, ActiveOn: [var node], InFlight: { Task: OperationName.Start } start }
+            when start.Node == node =>
             $"{resource.Id} is starting on {node}",
         _ => $"{resource.Id} is started on {CauseText.Join(resource.ActiveOn)}",
     };

@@ -6,7 +6,8 @@ namespace Ha.InformationBase.ConfigFile;
 /// <summary>Reads and validates an alerts.ID section of the cluster configuration file.</summary>
 internal static class AlertReader
 {
-    private static readonly string[] s_events = ["nodes", "fencing", "resources", "attributes"];
+    private static readonly string[] s_events =
+        ["nodes", "fencing", "resources", "attributes", Alert.Conditions, Alert.Outages];
 
     // For each built-in alert type: its allowed parameters, and a description of its recipients for error messages
     // (null if it takes no recipients).

@@ -21,6 +21,12 @@ public sealed record Alert
     /// <summary>The default of <see cref="TimestampFormat"/>. Source: Pacemaker Explained, "Alerts".</summary>
     public const string DefaultTimestampFormat = "%H:%M:%S.%06N";
 
+    /// <summary>The event types for the beginning and the end of all conditions, and of the critical ones.</summary>
+    public const string Conditions = "conditions", Outages = "outages";
+
+    /// <summary>Returns true for an event type that Pacemaker does not have.</summary>
+    public static bool IsOwnEvent(string type) => type is Conditions or Outages;
+
     /// <summary>The alert's ID.</summary>
     public required string Id { get; init; }
 
@@ -30,8 +36,8 @@ public sealed record Alert
     /// <summary>The recipients. Each gets a separate delivery.</summary>
     public ValueList<string> Recipients { get; init; }
 
-    /// <summary>The kinds of events to send: nodes, fencing, resources or attributes. Empty means the first
-    /// three.</summary>
+    /// <summary>The kinds of events to send: nodes, fencing, resources, attributes, conditions or outages. Empty means
+    /// the first three.</summary>
     public ValueList<string> Events { get; init; }
 
     /// <summary>The timeout for one delivery.</summary>

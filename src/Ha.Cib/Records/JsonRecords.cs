@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -15,12 +17,24 @@ public static class JsonRecords
     /// <summary>Returns true if an option has the reserved prefix.</summary>
     public static bool Includes(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>Returns the readable records whose names start with a prefix.</summary>
-    internal static IEnumerable<T> ReadAll<T>(Configuration configuration, string prefix, JsonTypeInfo<T> type)
+    /// <summary>Returns an option name for a key, which may be too long for one or contain any character.</summary>
+    internal static string NameOf(string prefix, string key) =>
+        prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)), 0, 8);
+
+    /// <summary>Returns the readable records whose names start with a prefix. A record under another's name is left
+    /// out, because its owner could never remove it.</summary>
+    internal static ValueList<T> ReadAll<T>(
+        Configuration configuration, string prefix, Func<string?, T?> parse, Func<T, string> nameOf)
         where T : class =>
-        configuration.Properties.SelectMany(set => set.Values)
-            .Where(pair => pair.Name.StartsWith(prefix, StringComparison.Ordinal))
-            .Select(pair => Parse(pair.Value, type)).OfType<T>();
+    [
+        .. from set in configuration.Properties
+           where set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
+           from pair in set.Values
+           where pair.Name.StartsWith(prefix, StringComparison.Ordinal)
+           let record = parse(pair.Value)
+           where record is not null && nameOf(record) == pair.Name
+           select record,
+    ];
 
     /// <summary>Returns the record, or null if the text is not one.</summary>
     internal static T? Parse<T>(string? text, JsonTypeInfo<T> type)
@@ -41,5 +55,8 @@ public static class JsonRecords
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(Acknowledgment))]
+[JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
+[JsonSerializable(typeof(string[]))]
 internal sealed partial class RecordJson : JsonSerializerContext;

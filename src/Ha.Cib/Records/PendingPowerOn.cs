@@ -19,7 +19,10 @@ public sealed record PendingPowerOn(
 
     /// <summary>Returns the stored records.</summary>
     public static ValueList<PendingPowerOn> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, RecordJson.Default.PendingPowerOn).ToValueList();
+        JsonRecords.ReadAll(configuration, Prefix, Parse, one => Prefix + one.Target);
+
+    /// <summary>Returns the record, or null if the text is not one.</summary>
+    public static PendingPowerOn? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.PendingPowerOn);
 
     /// <summary>Returns the change that stores this record.</summary>
     public CibChange.SetProperty Store() =>

@@ -6,6 +6,9 @@ namespace Ha.InformationBase.Xml;
 /// <summary>Reads and writes the nodes, fencing levels, tags and alerts of CIB XML.</summary>
 internal static class ClusterXml
 {
+    // The meta attribute of an alert for the event types that Pacemaker's schema does not allow in select.
+    private const string OwnEvents = "ha-events";
+
     private static readonly TimeSpan s_alertTimeout = new Alert { Id = "", Path = "" }.Timeout;
 
     /// <summary>Reads the configured nodes, in document order.</summary>
@@ -99,7 +102,8 @@ internal static class ClusterXml
                 Recipients = element.All("recipient").Select(who => scope.Required(who, "value")).ToValueList(),
                 Events = (element.Child("select")?.Children ?? [])
                     .Where(kind => kind.Name.StartsWith("select_", StringComparison.Ordinal))
-                    .Select(kind => kind.Name["select_".Length..]).ToValueList(),
+                    .Select(kind => kind.Name["select_".Length..])
+                    .Concat(meta.FindFirst(OwnEvents)?.Value?.Split(' ').Where(Alert.IsOwnEvent) ?? []).ToValueList(),
                 Attributes = (element.Child("select")?.Child("select_attributes")?.All("attribute") ?? [])
                     .Select(attribute => scope.Required(attribute, "name")).ToValueList(),
                 Parameters = AttributeSetXml.Read(scope, element, "instance_attributes").SelectMany(set => set.Values)
@@ -194,6 +198,9 @@ internal static class ClusterXml
                     ? [] : (NameValue[])[new NameValue("timeout", CibOutput.Show(alert.Timeout))],
                 .. alert.TimestampFormat == Alert.DefaultTimestampFormat
                     ? [] : (NameValue[])[new NameValue("timestamp-format", alert.TimestampFormat)],
+                .. alert.Events.Any(Alert.IsOwnEvent)
+                    ? (NameValue[])[new NameValue(OwnEvents, string.Join(' ', alert.Events.Where(Alert.IsOwnEvent)))]
+                    : [],
             ];
             AttributeSetXml.Write(output, "meta_attributes", alert.Id,
                 meta.Length == 0 ? default : [AttributeSet.Of($"{alert.Id}-meta", meta)]);
@@ -203,7 +210,7 @@ internal static class ClusterXml
             if (!alert.Events.IsEmpty)
             {
                 output.Open("select");
-                foreach (var kind in alert.Events)
+                foreach (var kind in alert.Events.Where(kind => !Alert.IsOwnEvent(kind)))
                 {
                     output.Open($"select_{kind}");
                     foreach (var attribute in kind == "attributes" ? alert.Attributes : [])

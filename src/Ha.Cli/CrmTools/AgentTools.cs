@@ -1,5 +1,6 @@
 using System.Text;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
@@ -45,7 +46,22 @@ internal static class AgentTools
 
     /// <summary>Returns a tool's options and the function that implements it.</summary>
     public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolOutcome> Decide) Find(
-        string name) => (s_tools[name].Options, s_tools[name].Decide);
+        string name) => (s_tools[name].Options, (options, context) => Decide(name, options, context));
+
+    private static ToolOutcome Decide(string name, ToolOptions options, ToolContext context)
+    {
+        var outcome = s_tools[name].Decide(options, context);
+        var change = outcome switch
+        {
+            ToolOutcome.Change one => one.Wanted,
+            ToolOutcome.Dampen one => new CibChange.SetAttribute(one.Node, one.Name, one.Value, IsPermanent: false, ""),
+            _ => null,
+        };
+        return change is not null && RecordRegistry.WrittenBy(context.Cib, change) is { IsWritable: false } kind
+            ? new ToolOutcome.Fail(
+                ExitCode.Refused, $"Nothing was changed, because this is an internal record of {kind.Owner}. To repair one, see 'ha records --help'.")
+            : outcome;
+    }
 
     /// <summary>Returns the tool name under which this process was invoked; null if it is not the name of a
     /// tool.</summary>
@@ -121,7 +137,7 @@ internal static class AgentTools
                 Now = Now(),
                 InputTexts = given,
             };
-            var step = s_tools[name].Decide(options, context);
+            var step = Decide(name, options, context);
             if (step is ToolOutcome.Fencing fencing)
             {
                 step = await ToolFencing.RequestAndWait(client, fencing, FencingTools.Seconds(options["timeout"]));

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Database;
 
@@ -25,6 +26,8 @@ internal static class ChangeText
         CibChange.SetMeta set => Of(set),
         CibChange.SetAttribute set => Of(set),
         CibChange.SetProperty { Name: "maintenance-mode" } set => Maintenance("The cluster", set.Value),
+        CibChange.SetProperty set when Acknowledgment.Of(set) is { Key: var key } => set.Value is null
+            ? $"{key} is no longer acknowledged." : $"Acknowledged {key}. It stays in the status until it ends, and blocks nothing.",
         CibChange.SetProperty set => $"The cluster option {set.Name} has been {(set.Value is null ? "removed" : "set")}.",
         CibChange.Cleanup cleanup =>
             $"Cleared the failures of {cleanup.ResourceId ?? "all resources"}{(cleanup.Node is null ? "" : $" on {cleanup.Node}")}.",

@@ -19,12 +19,8 @@ internal static class StatusText
         text.Append(status.Quorate ? ", quorate" : ", no quorum");
         text.Append(status.FencingEnabled ? ", fencing on" : ", FENCING OFF");
         text.Append(CultureInfo.InvariantCulture, $", config rev {status.Revision}   {status.Transition}\n");
-        foreach (var attention in Merged(status))
-        {
-            text.Append(CultureInfo.InvariantCulture, $"  ! {attention.Text}");
-            text.Append(attention.Next.Length == 0 ? "\n" : $"      {attention.Next}\n");
-        }
-
+        text.Append(status.Conditions is { } conditions ? ConditionText.Brief(conditions)
+            : string.Concat(status.Attention.Select(one => ConditionText.Line("  ! ", one.Text, one.Next))));
         AppendNodes(text, status);
         AppendResources(text, status);
         text.Append(DatabaseText.Of(status.Databases ?? []));
@@ -47,20 +43,6 @@ internal static class StatusText
             + (down.Length > 0 ? $" Not available: {down}." : "")
             + (status.Attention.Count > 0 ? $" {status.Attention[0].Text}" : "");
         return $"{status.State}{worst} | nodes={status.NodesOnline};;;0;{status.NodesTotal} revision={status.Revision}";
-    }
-
-    // Many resources with one cause share a line. Otherwise a lost node would push the tables off the screen.
-    private static IEnumerable<AttentionReply> Merged(StatusReply status)
-    {
-        const int named = 3;
-        var ids = status.Resources.Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
-        return status.Attention.Select(item => (Item: item, Parts: item.Text.Split(": ", 2)))
-            .GroupBy(one => one.Parts is [var id, var cause] && ids.Contains(id) ? (object)cause : one.Item)
-            .SelectMany(same => same.Key is not string cause || same.Count() <= named * 2
-                ? same.Select(one => one.Item)
-                : [new AttentionReply(
-                    $"{string.Join(", ", same.Take(named).Select(one => one.Parts[0]))} and {same.Count() - named} more resources: {cause}",
-                    same.First().Item.Next)]);
     }
 
     private static void AppendNodes(StringBuilder text, StatusReply status)

@@ -24,6 +24,7 @@ internal static class WhyText
         var text = new StringBuilder();
         text.Append(why.At is null ? "" : $"At {why.At}: ").Append(why.Answer).Append('\n');
         AppendList(text, "Details", [.. CauseLines(why, isVerbose)]);
+        AppendList(text, "Conditions", [.. (why.Conditions ?? []).Select(one => $"{ConditionText.Heading(one)}: {one.Text}")]);
         AppendScores(text, why, isVerbose);
         if (why.NextRule is { } turn)
         {

@@ -1,5 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Api.Alerts;
+using Ha.Api.Health;
+using Ha.Api.Records;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
 
@@ -25,8 +27,11 @@ internal sealed record AlertEntry(long Number, AlertEvent Event, DateTimeOffset 
         committed.Refusal.Length > 0 ? [] : AlertChecks.Of(committed.Change, before, after.Status)
             .Select((happened, place) => new AlertEntry(
                 (committed.Index * NumbersPerChange) + place, happened, at,
-                EventTimes.SecondsOf(committed.Change) ?? after.Status.Find(happened.Node)?.MemberSince ?? 0))
-            .Where(entry => after.Configuration.Alerts.Any(alert => AlertChecks.IsSubscribed(alert, entry.Event)));
+                EventTimes.SecondsOf(committed.Change) ?? ConditionChange.Of(committed.Change)?.Record.Since
+                    ?? after.Status.Find(happened.Node)?.MemberSince ?? 0))
+            .Where(entry => after.Configuration.Alerts.Any(alert => AlertChecks.IsSubscribed(alert, entry.Event)))
+            .Where(entry =>
+                entry.Event.Kind != "attribute" || RecordRegistry.WrittenBy(after, committed.Change) is null);
 }
 
 /// <summary>A batch of consecutive alert events.</summary>

@@ -121,7 +121,7 @@ internal static class AlertText
         return text.Length <= MaxLength ? text : string.Create(CultureInfo.InvariantCulture, $"{text[..MaxLength]}...");
     }
 
-    /// <summary>Returns the <c>ha why</c> command that gives details on the event.</summary>
-    public static string NextCommand(AlertEvent happened) =>
-        $"ha why {PlainText.Line(happened.Details.GetValueOrDefault("rsc") ?? happened.Node).Split(':')[0]}";
+    /// <summary>Returns the command that gives details on the event.</summary>
+    public static string NextCommand(AlertEvent happened) => happened.Kind == ConditionAlerts.Kind ? "ha conditions list"
+        : $"ha why {PlainText.Line(happened.Details.GetValueOrDefault("rsc") ?? happened.Node).Split(':')[0]}";
 }

@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Node.Api;
@@ -60,6 +61,7 @@ internal static class AccessRoles
         CibChange.SetMeta set when set.Name.StartsWith(BalancerReport.DrainedPrefix, StringComparison.Ordinal) =>
             AccessRole.Operator,
         CibChange.SetAttribute { Name: "standby", IsPermanent: true } => AccessRole.Operator,
+        CibChange.SetProperty set when Acknowledgment.Of(set) is not null => AccessRole.Operator,
         _ => AccessRole.Admin,
     };
 

@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
@@ -24,6 +25,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 {
     /// <summary>The cluster time in Unix seconds.</summary>
     public long Now => now();
+
+    private static readonly TimeSpan s_reportTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _slots = new(ApiLimits.MaxChangesAtOnce);
 
@@ -265,8 +268,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         var applied = CibChanges.Apply(view.Cib, change);
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
         var why = WitnessRules.FencingRefusal(view.Cib, change)
-            ?? WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? NodeBuild.WitnessError(view.Cib, applied.Cib)
-            ?? NodeBuild.UnfencingError(view.Cib, applied.Cib)
+            ?? WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? await WhyUnsupported(change, applied.Cib, cancel)
             ?? ChangeGuard.WhyCleanupMustWait(view.Cib, change, now());
         if (why is not null)
         {
@@ -282,12 +284,29 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
         return view.IsActive && applied.IsRefused
             ? new ChangeOutcome.Fail(applied.Refusal)
-            : NodeBuild.VersionError(change, view.Cib) is { } old ? new ChangeOutcome.Fail(old)
             : !view.IsActive && change is CibChange.ConfirmOff off && view.LinkMembers.Contains(off.Node)
             ? new ChangeOutcome.Fail($"{off.Node} is not powered off: its ha daemon is still responding. Your power-off confirmation was refused.")
             : view.Epoch is EpochState.Inactive { IsQuorate: false } alone && change is not CibChange.ConfirmOff
             ? new ChangeOutcome.Fail($"{view.Self} cannot accept changes: {alone.Reason.TrimEnd('.')}.")
             : await node.Propose(change, principal, ApiLimits.ChangeDeadline, cancel);
+    }
+
+    // A script may apply a file right after the last node has joined, before that node has published its level.
+    private async Task<string?> WhyUnsupported(CibChange change, Cib after, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(s_reportTimeout);
+        while (true)
+        {
+            var (next, view) = (node.NextChange(limit.Token), node.View);
+            var refusal = FeatureLevels.Refusal(change, view.Cib, after);
+            if (refusal is null || !FeatureLevels.AwaitsReport(view) || limit.IsCancellationRequested)
+            {
+                return refusal;
+            }
+
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private static ChangeReply ReplyOf(

@@ -199,14 +199,8 @@ internal sealed class ApiRoutes
     }
 
     private bool IsSettled(ReplicaView view, long index) =>
-        view.CommitIndex >= index && view.Cib.Status.Moves.IsEmpty
-        && !RestartRequests.Of(view.Cib.Configuration).Any()
-        && view.Cib.Status.Fencing.All(record => record.State != FencingState.Pending)
-        && !view.Cib.Status.Nodes.SelectMany(state => state.History).SelectMany(history => history.Entries)
-            .Any(entry => entry.Status == OperationStatus.Pending)
-        && !view.Cib.Status.Nodes.Any(state => state is { IsProcessUp: true, Join: "member" }
-            && UnfencingReport.Of(view.Cib, state.Name).State == UnfencingState.Pending)
-        && _plans.Of(view, Now()).IsSettled;
+        view.CommitIndex >= index && !SettledRules.HasWorkInProgress(view.Cib)
+        && SettledRules.HasNothingToStart(view, _plans.Of(view, Now()), _node.Local.IsLogQuiet);
 
     private CibReply ReplyOf(HttpContext context, ReplicaView view) => new()
     {

@@ -1,6 +1,6 @@
-using Ha.Api.Alerts;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
@@ -31,12 +31,13 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
         {
             var view = node.View;
             var (plan, local) = (plans.Of(view, now()), node.Local);
+            var conditions = Conditions.About(name, new HealthInput(view, plan, now(), local));
             plan = plan with
             {
                 Resources = plan.Resources.Select(one => HealthRules.WithLocalResults(view, one, local)).ToValueList(),
             };
             await Write(
-                context, view, plan, new Question(name, on, isPromoted, now()),
+                context, view, plan, new Question(name, on, isPromoted, now()) { Conditions = conditions },
                 node.EventsAfter(0), null);
             return;
         }
@@ -62,7 +63,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
     // Nothing is recorded while all daemons are down, so the last recorded state says nothing about that time.
     private static string GapNote(IReadOnlyList<EventReply> events, string at) =>
         events.FirstOrDefault(item => string.CompareOrdinal(item.At, at) > 0 && item.Kind == "member") is { } next
-        && events.Any(item => item.Text == MembershipText.Restarted && item.At == next.At)
+        && events.Any(item => item.Code == EventCodes.ClusterRestarted && item.At == next.At)
         && !events.Any(item => item.Number < next.Number && string.CompareOrdinal(item.At, at) > 0)
             ? $"The cluster restarted at {next.At}, and may have been down at this time. Its last recorded state was: " : "";
 
@@ -89,7 +90,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
             // Suggested commands are omitted for a past state, since they no longer apply.
             : ApiServer.Write(
                 context,
-                at is null ? why
+                at is null ? why with { Conditions = asked.Conditions }
                     : WithUnlogged(why with { Answer = gapNote + why.Answer, At = at, Next = [] }, name, events),
                 ReplyJson.Default.WhyReply);
     }
@@ -97,7 +98,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
     // A past state is rebuilt from the log, which lacks the operations of a node without quorum.
     private static WhyReply WithUnlogged(WhyReply why, string name, IReadOnlyList<EventReply> events) =>
         events.Where(item => item.Kind == "op" && item.Resource == name).MaxBy(item => item.At, StringComparer.Ordinal)
-            is { } last && last.Text.EndsWith(OutageEvents.UnloggedSuffix, StringComparison.Ordinal)
+            is { Code: EventCodes.UnloggedOperation } last
             ? why with { Answer = $"The last operation was at {last.At}: {last.Text}. The cluster had not recorded that, and its state was: {why.Answer}" }
             : why;
 
@@ -107,5 +108,8 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
         cib.Configuration.Resources.OfType<Clone>().FirstOrDefault(clone => clone.Id == name) is { } found
             ? found.Child.Id : name;
 
-    private sealed record Question(string Name, string? On, bool IsPromoted, long Now);
+    private sealed record Question(string Name, string? On, bool IsPromoted, long Now)
+    {
+        public IReadOnlyList<ConditionReply>? Conditions { get; init; }
+    }
 }

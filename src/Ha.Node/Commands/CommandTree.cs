@@ -43,6 +43,8 @@ internal static class CommandTree
             AddressCommand.Create(), MembershipCommands.Tokens(), MembershipCommands.Revoke());
         DatabaseCommands.AddTo(root);
         BalancerCommands.AddTo(root);
+        ConditionCommands.AddTo(root);
+        RecordCommands.AddTo(root);
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);
         root.Add(InitCommand.Create());

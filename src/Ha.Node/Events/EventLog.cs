@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Alerts;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -79,7 +80,8 @@ internal sealed class EventLog
                     .Concat(traffic.Of(committed.Change)
                         .Select(one => New("op", one.Text) with { Node = one.Node, Resource = one.Resource }))
                     .Concat(_members.SummaryOf(committed.Change).Select(text => New("member", text)))
-                    .Concat(_members.Of(committed.Change).Select(news => New("member", news.Text) with { Node = news.Node }));
+                    .Concat(_members.Of(committed.Change)
+                        .Select(news => New("member", news.Text) with { Node = news.Node, Code = news.Code }));
                 foreach (var item in items.Take((int)NumbersPerChange))
                 {
                     var (who, why) = (EventOrigin.WhoOf(committed), EventOrigin.ReasonOf(committed.Change));
@@ -195,7 +197,7 @@ internal sealed class EventLog
                 with { Resource = set.ResourceId }],
         CibChange.SetProperty { Name: MemberList.Option or PatchLock.Option } set =>
             set.Reason.Length == 0 ? [] : [New("config", $"{committed.Principal} {set.Reason}")],
-        CibChange.SetProperty set when JsonRecords.Includes(set.Name) => [],
+        CibChange.SetProperty set when JsonRecords.Includes(set.Name) => OfRecord(committed.Principal, set),
         CibChange.SetProperty set =>
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],
         CibChange.SetTicket set =>
@@ -209,16 +211,36 @@ internal sealed class EventLog
                 with { Resource = cleanup.ResourceId ?? "" }],
         CibChange.ForgetFailures forget => [OfForgotten(forget)],
         CibChange.StartEpoch or CibChange.ReportNode => [],
-        CibChange.LeaveNode leave => [New("member", $"{leave.Node} left cleanly") with { Node = leave.Node }],
+        CibChange.LeaveNode leave => [New("member", $"{leave.Node} left cleanly") with { Node = leave.Node, Code = EventCodes.NodeLeft }],
         CibChange.RequestFencing request =>
             [New("fence", $"fencing of {request.Record.Target} requested: {request.Record.Reason}") with { Node = request.Record.Target }],
         CibChange.RecordFencing { State: FencingState.Succeeded } done =>
-            [New("fence", $"fencing of {fenced} succeeded using {done.Device}") with { Node = fenced }],
+            [New("fence", $"fencing of {fenced} succeeded using {done.Device}") with { Node = fenced, Code = EventCodes.NodeFenced }],
         CibChange.RecordFencing done => [New("fence", $"fencing of {fenced} failed: {done.Error}") with { Node = fenced }],
         CibChange.ConfirmOff confirm =>
-            [New("fence", AlertChecks.TextOf(confirm)) with { Node = confirm.Node }],
+            [New("fence", AlertChecks.TextOf(confirm))
+                with { Node = confirm.Node, Code = EventCodes.NodeConfirmedOff }],
         _ => OfOperations(committed.Change),
     };
+
+    private static IEnumerable<EventReply> OfRecord(string principal, CibChange.SetProperty set)
+    {
+        if (ConditionChange.Of(set) is { Record: var record } change)
+        {
+            var resource = record.Subject == record.Node ? "" : record.Subject;
+            var item = New(ConditionAlerts.Kind, change.Text);
+            return [item with { Code = record.Code, Node = record.Node, Resource = resource }];
+        }
+
+        if (Acknowledgment.Of(set) is { Key: var key })
+        {
+            var verb = set.Value is null ? "ended the acknowledgment of" : "acknowledged";
+            return [New("config", $"{principal} {verb} {key}{ReasonSuffix(set.Reason)}")];
+        }
+
+        // Only an administrator's repair has a reason.
+        return set.Reason.Length == 0 ? [] : [New("config", $"{principal} changed the record {set.Name}{ReasonSuffix(set.Reason)}")];
+    }
 
     // True if a probe found the resource already running. This is reported as an event, so that it is clear where a
     // second copy came from if the cluster later stops both.

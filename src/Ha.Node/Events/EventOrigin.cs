@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Health;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 
@@ -10,6 +11,7 @@ internal static class EventOrigin
     /// <summary>Returns the user who made a change, or an empty string if the cluster made it.</summary>
     public static string WhoOf(CommittedChange committed) => committed.Change switch
     {
+        CibChange.SetProperty set when ConditionChange.Of(set) is not null => "",
         CibChange.SetConfiguration or CibChange.SetMeta or CibChange.SetProperty or CibChange.RequestMove
             or CibChange.SetTicket or CibChange.Cleanup or CibChange.SetAttribute { IsPermanent: true } =>
             PlainText.Line(committed.Principal),

@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api.Alerts;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Hocon;
@@ -37,6 +38,9 @@ internal sealed class LocalEventLog : IDisposable
     // True if the previous daemon reported lost quorum. The replica of this daemon will not report its return.
     private bool _hasInheritedOutage;
 
+    // The conditions that the previous daemon reported, and could not end before it stopped or was fenced.
+    private readonly List<ConditionChange> _inheritedConditions;
+
     public LocalEventLog(
         string directory, Func<ReplicaView> view, IAlertReceiver receiver,
         Func<CibChange, Task<ChangeOutcome>> propose, TimeProvider time, Action<string> warn)
@@ -49,6 +53,12 @@ internal sealed class LocalEventLog : IDisposable
         _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
             .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)
             is OutageEvents.QuorumLost;
+        _inheritedConditions =
+        [
+            .. _pending.Where(one => one.AlertKind == ConditionAlerts.Kind)
+                .Select(one => ConditionAlerts.ChangeOf(one.Record.Node, one.Details))
+                .GroupBy(one => one.Record.Key, (_, same) => same.Last()).Where(one => !one.IsOver),
+        ];
     }
 
     /// <summary>What this node did since it left its epoch, and the failures that it has not committed yet.</summary>
@@ -85,25 +95,32 @@ internal sealed class LocalEventLog : IDisposable
     public void Add(LocalEvent observed)
     {
         var view = _view();
-        var (kind, node, resource, text, alert) = OutageEvents.Of(observed, view);
         lock (_gate)
         {
-            if (observed is LocalEvent.OperationEnded { Result: var result } && !view.IsActive)
-            {
-                AddUncommitted(result);
-            }
+            Facts = Facts.After(observed, view, _time.GetUtcNow().ToUnixTimeSeconds());
+            _hasInheritedOutage &= observed is not LocalEvent.QuorumLost || view.IsActive;
+            Add(OutageEvents.Of(observed, view), view);
+        }
+    }
 
-            if (observed is LocalEvent.NodeLost lost && !view.IsActive)
+    /// <summary>Records the beginning or the end of a condition that this node saw without quorum.</summary>
+    public void Add(ConditionChange change)
+    {
+        lock (_gate)
+        {
+            // The previous daemon has already sent that alert, and this one will send its end.
+            if (_inheritedConditions.RemoveAll(one => one.Record.Key == change.Record.Key) == 0 || change.IsOver)
             {
-                Facts = Facts with { LostAt = Facts.LostAt.SetItem(lost.Node, _time.GetUtcNow().ToUnixTimeSeconds()) };
+                Add(ConditionAlerts.LocalEventOf(change), _view());
             }
+        }
+    }
 
-            if (observed is LocalEvent.QuorumLost && !view.IsActive)
-            {
-                Facts = Facts with { HasLostQuorum = true };
-                _hasInheritedOutage = false;
-            }
-
+    private void Add(OutageEvent happened, ReplicaView view)
+    {
+        var (kind, node, resource, text, alert) = happened;
+        lock (_gate)
+        {
             if (_pending.Count >= Limit)
             {
                 _warn($"This node's event queue is full, with {Limit} events waiting for quorum or alert delivery. Check 'ha status' and 'ha alerts test'. The following event is not recorded and sends no alert: {text}");
@@ -115,7 +132,8 @@ internal sealed class LocalEventLog : IDisposable
             var number = view.IsActive ? 0 : _pending.Select(one => one.Number).Append(first).Max() + 1;
             _lastId = Math.Max(_lastId + 1, (long)(_time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMicroseconds);
             _pending.Add(new PendingRecord(
-                new LocalRecord(_lastId, kind, node, resource, text), number, IsCommitted: false, alert?.Kind ?? "",
+                new LocalRecord(_lastId, kind, node, resource, text) { Code = happened.Code }, number,
+                IsCommitted: false, alert?.Kind ?? "",
                 alert?.Details.ToDictionary(pair => pair.Key, pair => pair.Value) ?? [],
                 [.. RecipientsOf(view).Where(to => alert is not null && AlertChecks.IsSubscribed(to.Alert, alert))
                     .Select(to => to.Key)]));
@@ -129,10 +147,7 @@ internal sealed class LocalEventLog : IDisposable
     {
         lock (_gate)
         {
-            Facts = Facts with
-            {
-                Results = Facts.Results.Where(one => one.ResourceId != result.ResourceId).Append(result).ToValueList(),
-            };
+            Facts = Facts.WithUncommitted(result);
         }
     }
 
@@ -148,20 +163,12 @@ internal sealed class LocalEventLog : IDisposable
                 Add(new LocalEvent.QuorumRegained());
             }
 
-            if (view.IsActive && (!Facts.WasActive || Facts.HasLostQuorum || !Facts.Results.IsEmpty))
+            while (view.IsActive && _inheritedConditions is [var open, ..])
             {
-                Facts = new LocalFacts
-                {
-                    WasActive = true,
-                    Results = Facts.Results.Where(one => HealthRules.IsUncommittedFailure(view.Cib, one)).ToValueList(),
-                };
+                Add(open with { IsOver = true });
             }
 
-            foreach (var node in Facts.LostAt.Keys.Where(name => view.IsActive || view.Hosts.Contains(name)).ToList())
-            {
-                Facts = Facts with { LostAt = Facts.LostAt.Remove(node) };
-            }
-
+            Facts = Facts.After(view);
             StartLoops(view);
         }
     }

@@ -19,6 +19,9 @@ internal sealed record LocalRecord(long Id, string Kind, string Node, string Res
     /// history. Older releases store the attribute and ignore it.</summary>
     public const string Attribute = "#local-event";
 
+    /// <summary>See <see cref="EventReply.Code"/>.</summary>
+    public string? Code { get; init; }
+
     /// <summary>When the event happened.</summary>
     [JsonIgnore]
     public DateTimeOffset At => DateTimeOffset.UnixEpoch.AddTicks(Id * TimeSpan.TicksPerMicrosecond);
@@ -48,6 +51,7 @@ internal sealed record LocalRecord(long Id, string Kind, string Node, string Res
         Number = number,
         At = ReplyTime.Of(At),
         Kind = PlainText.Line(Kind),
+        Code = Code ?? (Kind == "member" ? null : EventCodes.OfLegacyText(Kind, Node, Text)),
         Transition = "",
         Node = PlainText.Line(Node),
         Resource = PlainText.Line(Resource),

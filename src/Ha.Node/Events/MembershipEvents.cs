@@ -4,6 +4,9 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
 
+/// <summary>A node that has joined, was lost or has restarted its daemon.</summary>
+internal sealed record MembershipEvent(string Node, string Text, string? Code = null);
+
 /// <summary>Derives node join and loss events by comparing the members of consecutive epochs.</summary>
 internal sealed class MembershipEvents
 {
@@ -80,8 +83,8 @@ internal sealed class MembershipEvents
         return [text];
     }
 
-    /// <summary>Returns the join and loss events that a change causes, each as a node name and a description.</summary>
-    public IReadOnlyList<(string Node, string Text)> Of(CibChange change)
+    /// <summary>Returns the join and loss events that a change causes.</summary>
+    public IReadOnlyList<MembershipEvent> Of(CibChange change)
     {
         if (change is CibChange.LeaveNode leave)
         {
@@ -97,9 +100,12 @@ internal sealed class MembershipEvents
         var before = _members ?? now;
         var missing = before.Union(_withoutDaemon).Except(now).Except(_left).Order(StringComparer.Ordinal).ToList();
         var gone = missing.Where(node => !start.Ring.Contains(node) || !_withoutDaemon.Contains(node)).Select(node =>
-            (node, start.Ring.Contains(node) ? $"the ha daemon on {node} dropped out of the cluster, but its host is up" : $"{node} was lost"));
-        var came = now.Except(before, StringComparer.Ordinal).Select(node => (node, $"{node} joined"));
-        IReadOnlyList<(string Node, string Text)> news = [.. gone, .. came, .. Restarts(start, before)];
+            start.Ring.Contains(node)
+                ? new MembershipEvent(node, $"the ha daemon on {node} dropped out of the cluster, but its host is up")
+                : new MembershipEvent(node, $"{node} was lost", EventCodes.NodeLost));
+        var came = now.Except(before, StringComparer.Ordinal)
+            .Select(node => new MembershipEvent(node, $"{node} joined", EventCodes.NodeJoined));
+        IReadOnlyList<MembershipEvent> news = [.. gone, .. came, .. Restarts(start, before)];
         _daemons = start.Members.ToDictionary(member => member.Node, one => one.Incarnation, StringComparer.Ordinal);
         (_members, _coordinator, _withoutDaemon) = (now, start.Coordinator, missing.FindAll(start.Ring.Contains));
         _left.Clear();
@@ -107,12 +113,13 @@ internal sealed class MembershipEvents
     }
 
     // If the quorum depended on a daemon, no epoch shows its absence, and only its new incarnation shows the restart.
-    private IEnumerable<(string Node, string Text)> Restarts(CibChange.StartEpoch start, List<string> before)
+    private IEnumerable<MembershipEvent> Restarts(CibChange.StartEpoch start, List<string> before)
     {
         var started = start.Members.Where(member => _daemons.GetValueOrDefault(member.Node)
             ?.StartsWith(member.Incarnation, StringComparison.Ordinal) is not true).Select(one => one.Node).ToList();
-        return _daemons.Count > 0 && started.Count == start.Members.Count ? [("", MembershipText.Restarted)]
+        return _daemons.Count > 0 && started.Count == start.Members.Count
+            ? [new MembershipEvent("", MembershipText.Restarted, EventCodes.ClusterRestarted)]
             : [.. started.Where(node => before.Contains(node) && _daemons.ContainsKey(node))
-                .Select(node => (node, $"the ha daemon on {node} restarted"))];
+                .Select(node => new MembershipEvent(node, $"the ha daemon on {node} restarted"))];
     }
 }

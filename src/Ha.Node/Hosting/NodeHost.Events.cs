@@ -1,9 +1,12 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Health;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
 using Ha.Node.Commands;
 using Ha.Node.Events;
@@ -16,6 +19,8 @@ internal sealed partial class NodeHost
 {
     private readonly LocalEventLog _localEvents;
     private readonly StateTimes _stateTimes;
+    private readonly FailureTrackingReceiver _deliveries;
+    private readonly QuietLogTimer _quietLog;
 
     /// <summary>The path of the node.conf that the next daemon will read.</summary>
     public required string NodeFilePath { get; init; }
@@ -28,6 +33,7 @@ internal sealed partial class NodeHost
     {
         StopsBegun = _localStops.Resources,
         ChangedAt = _stateTimes.ChangedAt,
+        IsLogQuiet = _quietLog.IsQuiet,
         Events = () => EventsAfter(0),
     };
 
@@ -44,12 +50,21 @@ internal sealed partial class NodeHost
         : _history.Events.After(after);
 
     private (AlertDispatcher, LocalEventLog, StateTimes) CreateReporting() => (
-        new AlertDispatcher(CreateAlertReplay(), _receivers, TimeProvider.System, Warn, SaveAlertCursor),
+        new AlertDispatcher(CreateAlertReplay(), _deliveries, TimeProvider.System, Warn, SaveAlertCursor),
         new LocalEventLog(
-            _settings.StateDirectory, () => View, _receivers,
+            _settings.StateDirectory, () => View, _deliveries,
             change => Propose(change, _settings.Name, s_statusTimeout, CancellationToken.None), TimeProvider.System,
             Warn),
         new StateTimes(_settings.StateDirectory, Warn));
+
+    private void StartReportingConditions() => _system.ActorOf(ConditionActor.PropsOf(_node, new ConditionPorts(
+        _incarnation, (view, now) => Task.Run(() => new HealthInput(view, _plans.Of(view, now), now, Local)),
+        cib => FeatureLevels.Of(cib) >= FeatureLevels.Conditions, () => _localEvents.Facts.HasLostQuorum,
+        change =>
+        {
+            _localEvents.Add(change);
+            SignalChange();
+        })));
 
     private IReadOnlyList<AlertCounts> AlertTotals() =>
     [
@@ -83,7 +98,6 @@ internal sealed partial class NodeHost
         }
     }
 
-    // The time zone goes first, because it affects the first plan.
-    private CibChange? NextAnnouncement() => NodeBuild.PendingTimeZone(View)
-        ?? NodeBuild.PendingAnnouncement(View, _version) ?? NodeBuild.PendingRestartSupport(View);
+    private CibChange? NextAnnouncement() => NodeBuild.NextAnnouncement(View, _version) ?? NodeBuild.Pending(
+        View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)));
 }

@@ -11,6 +11,7 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Engine;
 using Ha.History;
 using Ha.InformationBase.Model;
@@ -118,6 +119,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var secrets = OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
         _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
+        _deliveries = new FailureTrackingReceiver(_receivers, TimeProvider.System, AnnounceBuild);
+        _quietLog = new QuietLogTimer(TimeProvider.System, SignalChange);
         (_alerts, _localEvents, _stateTimes) = CreateReporting();
         _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, AlertTotals);
         _systemd = CreateSystemdAgent(settings);
@@ -156,10 +159,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             _builtIn, fenceAgents, _systemd,
             new LsbAgents(settings.InitDirectory, journal, Log, _cgroups), secrets, started)
         { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
-        Subscribe<EverythingStopped>(OnEverythingStopped);
-        Subscribe<LocalStopsChanged>(stops => _localStops = stops);
-        Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
-        Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}. This is a bug in ha. Please report it, with the output of 'ha report'."));
+        SubscribeToActors();
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
         _ = ExitWithActors();
@@ -188,6 +188,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Logging.GetLogger(_system.EventStream, "api").Write, TimeProvider.System);
         _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
         HostService.FollowPatches();
+        StartReportingConditions();
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
@@ -257,6 +258,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
         _history.Dispose();
         _alerts.Dispose();
+        _quietLog.Dispose();
         _localEvents.Dispose();
         _stateTimes.Save(View.Cib.Configuration);
         _receivers.Dispose();
@@ -304,6 +306,14 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     // Root may also use the blocks that the file system reserves.
     private static long FreeBytes(string directory) => Environment.IsPrivilegedProcess
         ? new DriveInfo(directory).TotalFreeSpace : new DriveInfo(directory).AvailableFreeSpace;
+
+    private void SubscribeToActors()
+    {
+        Subscribe<EverythingStopped>(OnEverythingStopped);
+        Subscribe<LocalStopsChanged>(stops => _localStops = stops);
+        Subscribe<NodeEnding>(ending => _ = OnEnding(ending));
+        Subscribe<UnhandledMessage>(lost => _log.Error($"Internal error: unhandled message of type {lost.Message.GetType().Name}. This is a bug in ha. Please report it, with the output of 'ha report'."));
+    }
 
     private void Subscribe<T>(Action<T> callback) =>
         _system.EventStream.Subscribe(new CallbackRef(_system, happened => callback((T)happened)), typeof(T));
@@ -397,7 +407,13 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             return;
         }
 
+        if (FeatureLevels.WhyTooNew(changed.View.Cib) is { } reason)
+        {
+            Exit(reason);
+        }
+
         var before = View.Cib;
+        _quietLog.OnCommitted(changed);
         View = changed.View;
         AdoptAddressesOnce();
         Volatile.Write(

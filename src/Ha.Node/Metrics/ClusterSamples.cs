@@ -34,6 +34,7 @@ internal static class ClusterSamples
             "DOWN" => 2,
             _ => 3,
         });
+        AddConditions(snapshot, status);
         var failing = HealthRules.FailedFencing(view, plan).Select(record => record.Target).ToList();
         foreach (var node in status.Nodes)
         {
@@ -117,6 +118,16 @@ internal static class ClusterSamples
             {
                 snapshot.Add(ClusterMetrics.DatabaseLag, lag, resource, node);
             }
+        }
+    }
+
+    private static void AddConditions(MetricsSnapshot snapshot, StatusReply status)
+    {
+        foreach (var one in (status.Conditions ?? []).DistinctBy(one => one.Key))
+        {
+            snapshot.Add(
+                ClusterMetrics.Condition, 1, ("key", one.Key), ("code", one.Code), ("subject", one.Subject),
+                ("severity", one.Severity), ("cause", one.Cause ?? ""), ("accepted", one.Accepted ? "true" : "false"));
         }
     }
 

@@ -71,6 +71,9 @@ internal static class ClusterMetrics
     public static readonly Metric LongestSilence = new(
         "ha.node.longest_silence", "The node's longest silence in the last 24 hours that ended in time, in seconds; 0 if there was none", "s");
 
+    public static readonly Metric Condition = new(
+        "ha.condition", "One series per current problem, as listed by 'ha conditions list'; the metric's value is always 1");
+
     public static readonly Metric PeerProblem = new(
         "ha.peer.problem", "One series per current problem between this node and another cluster node, such as a broken redundant network link; the metric's value is always 1");
 
@@ -114,6 +117,7 @@ internal static class ClusterMetrics
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
         DatabaseLag, DatabaseRestart, DatabaseKept, BalancerServer,
         AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem, LostAfter, LongestSilence,
+        Condition,
     ];
 
     /// <summary>Histogram of operation durations by operation and result, recorded as each operation

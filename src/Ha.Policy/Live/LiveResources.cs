@@ -146,7 +146,7 @@ internal static class LiveResources
             : first with { Id = id, Role = "", NextRole = "", Instances = parts.ToValueList() };
     }
 
-    private static string InFlight(PolicyRun run, LiveHolds holds, List<PolicyResource> instances)
+    private static OperationInFlight? InFlight(PolicyRun run, LiveHolds holds, List<PolicyResource> instances)
     {
         foreach (var node in run.Nodes)
         {
@@ -154,12 +154,12 @@ internal static class LiveResources
             {
                 if (holds.InProgress(instance.HistoryId, node.Name) is { } entry)
                 {
-                    return $"{entry.Operation} on {node.Name}";
+                    return new OperationInFlight(entry.Operation, node.Name);
                 }
             }
         }
 
-        return "";
+        return null;
     }
 
     private static ValueList<string> Names(PolicyRun run, Func<PolicyNode, bool> isIn) =>

@@ -6,6 +6,8 @@ namespace Ha.Resources.Database;
 /// failover could lose transactions or is not possible.</summary>
 public static class ReadinessRules
 {
+    private const string NoSuccessor = "no replica is ready to be promoted, so a failover is not possible now";
+
     private const int MaxSamples = 64;
 
     // A replica that is this far behind in applying its log would delay a failover.
@@ -46,7 +48,7 @@ public static class ReadinessRules
             return !isLeading ? decision : decision with
             {
                 Score = PromotionScoreRules.Primary,
-                Notes = NonEmpty([.. decision.Notes, server.DiskWarning, FailoverRisk(cluster)]),
+                Notes = NonEmpty([.. decision.Notes, server.DiskWarning, UnchosenRisk(policy, cluster)]),
             };
         }
 
@@ -97,9 +99,20 @@ public static class ReadinessRules
         var scores = record.SyncStandbys.Where(node => node != cluster.Self).Select(cluster.ScoreOf)
             .Where(score => score is > 0 or PromotionScoreRules.Excluded).ToList();
         return record.Needed == 0 ? "commits do not wait for a replica, so a failover can lose transactions"
-            : !scores.Exists(score => score > 0) ? "no replica is ready to be promoted, so a failover is not possible now"
+            : !scores.Exists(score => score > 0) ? NoSuccessor
             : scores.Count + record.Needed <= record.SyncStandbys.Count
                 ? "a failover is not possible yet, because the available replicas may lack acknowledged transactions. Make sure that all replicas run and replicate" : "";
+    }
+
+    /// <summary>Like <see cref="FailoverRisk"/>, but without the loss that the configuration accepts.</summary>
+    public static string UnchosenRisk(DatabasePolicy policy, ClusterView cluster)
+    {
+        if (!policy.IsAsynchronous || policy.MaxLoss is null || cluster.Record is not { Needed: 0 })
+        {
+            return FailoverRisk(cluster);
+        }
+
+        return cluster.Scores.Any(other => other.Node != cluster.Self && other.Score > 0) ? "" : NoSuccessor;
     }
 
     /// <summary>True if this node is the recorded primary and a standby could replace it immediately. Unless the

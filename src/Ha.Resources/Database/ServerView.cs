@@ -146,6 +146,9 @@ public sealed record DatabasePolicy
     /// <summary>True if a primary may acknowledge writes that no standby has.</summary>
     public bool MayWriteAlone { get; init; }
 
+    /// <summary>True if the configuration asks for commits that wait for no replica.</summary>
+    public bool IsAsynchronous { get; init; }
+
     /// <summary>The number of bytes that may be lost under asynchronous replication; null for none.</summary>
     public ulong? MaxLoss { get; init; }
 

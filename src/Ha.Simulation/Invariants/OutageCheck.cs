@@ -1,3 +1,4 @@
+using Ha.Api.Health;
 using Ha.Api.Views;
 using Ha.Policy;
 
@@ -13,7 +14,11 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
     // Computing a status needs a plan, which is expensive.
     private static readonly TimeSpan s_statusInterval = TimeSpan.FromSeconds(5);
 
+    // A node without quorum first waits for a quick failover, and each check follows a pause.
+    private static readonly TimeSpan s_alertDelay = TimeSpan.FromSeconds(ConditionMachine.OutageDelaySeconds + 5);
+
     private readonly ReportingWitness _reporting = cluster.Witnesses.OfType<ReportingWitness>().Single();
+    private readonly Dictionary<string, (TimeSpan Since, bool IsPaged)> _outages = new(StringComparer.Ordinal);
     private TimeSpan? _incidentAt;
     private TimeSpan? _downSince;
     private TimeSpan _checkedAt;
@@ -21,13 +26,18 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
 
     private TimeSpan Now => cluster.Scheduler.Now;
 
+    /// <summary>The number of times that an alert about a resource was demanded.</summary>
+    public int PagesDemanded { get; private set; }
+
     public void BeginIncident() => (_incidentAt, _hadOutage) = (Now, false);
 
     public void EndIncident() => CheckAlert();
 
-    /// <summary>Records whether all wanted resources run in the simulated world.</summary>
-    public void Sample(bool isServed)
+    /// <summary>Records which wanted resources run nowhere in the simulated world.</summary>
+    public void Sample(List<string> down)
     {
+        var isServed = down.Count == 0;
+        CheckPager(_incidentAt is null ? [] : down);
         _downSince = isServed || _incidentAt is null ? null : _downSince ?? Now;
         _hadOutage |= _downSince is not null;
         if (_downSince is not { } since || Now - since <= noticeTime || Now - _checkedAt < s_statusInterval)
@@ -40,9 +50,30 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
         foreach (var host in cluster.Hosts)
         {
             if (host.View is { } view
-                && StatusView.Of(view, PolicyEngine.Plan(view.Cib, host.Seconds), host.Seconds).State == "HEALTHY")
+                && StatusView.Of(view, PolicyEngine.Plan(view.Cib, host.Seconds), host.Seconds, host.Local)
+                    .State == "HEALTHY")
             {
                 cluster.Violate($"R1: {host.Name} reports HEALTHY, but a resource has not run since {since}");
+            }
+        }
+    }
+
+    // Each lasting outage needs an alert about that resource. A node without quorum can only say that it does not know.
+    private void CheckPager(List<string> down)
+    {
+        _outages.Keys.Except(down).ToList().ForEach(id => _outages.Remove(id));
+        foreach (var id in down)
+        {
+            var (since, isPaged) = _outages.GetValueOrDefault(id, (Now, false));
+            isPaged |= cluster.Pager!.Open.Any(alert =>
+                (alert.Code == ResourceConditions.Down.Code && alert.Subject == id)
+                    || alert.Code == QuorumConditions.NoQuorum.Code);
+            _outages[id] = (since, isPaged);
+            var isDue = Now - since > noticeTime + s_alertDelay;
+            PagesDemanded += isDue ? 1 : 0;
+            if (isDue && !isPaged)
+            {
+                cluster.Violate($"R2: {id} has not run since {since}, and no alert says that it is down");
             }
         }
     }

@@ -116,6 +116,7 @@ public sealed class CommandTests : IAsyncLifetime
         }
         else if (Find(path).Options.Any(option => option.Name == "--dry-run"))
         {
+            ConditionCommandTests.AddRecords(_node);
             var (code, output, _) = await CommandLine.Run(_node, [.. path.Split(' '), .. ArgumentsOf(path), "--dry-run"]);
             if (path != "node confirm-off")
             {
@@ -163,8 +164,9 @@ public sealed class CommandTests : IAsyncLifetime
     {
         var (code, output, _) = await CommandLine.Run(_node, "status", "a");
         Assert.Equal(0, code);
-        Assert.Contains(" a ", output, StringComparison.Ordinal);
-        Assert.DoesNotContain(" b ", output, StringComparison.Ordinal);
+        var table = output[output.IndexOf("RESOURCES", StringComparison.Ordinal)..];
+        Assert.Contains(" a ", table, StringComparison.Ordinal);
+        Assert.DoesNotContain(" b ", table, StringComparison.Ordinal);
         (code, _, var error) = await CommandLine.Run(_node, "status", "powr");
         Assert.Equal(ExitCode.NoSuchObject, code);
         Assert.Contains("no resource or node 'powr'. Did you mean power?", error, StringComparison.Ordinal);
@@ -433,6 +435,9 @@ public sealed class CommandTests : IAsyncLifetime
                 "shell" => "bash",
                 "setting" => "lost-after",
                 "value" when path == "cluster set" => "8s",
+                "key" => ConditionCommandTests.Key,
+                "record" => ConditionCommandTests.Record,
+                "value" when path == "records set" => "8",
                 "agent" => "ha:vip",
                 "token" => "none",
                 "revision" => "1",

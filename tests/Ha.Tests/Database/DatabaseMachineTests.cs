@@ -24,6 +24,18 @@ public sealed class DatabaseMachineTests
         Assert.Equal("", ReadinessRules.FailoverRisk(s_cluster with { Self = "n1", Scores = [("n2", 500), ("n3", 499)] }));
     }
 
+    [Theory]
+    [InlineData(true, 500, "")]
+    [InlineData(true, 0, "no replica is ready")]
+    [InlineData(false, 500, "commits do not wait")]
+    public void Only_configured_asynchronous_replication_is_no_warning(bool isConfigured, int score, string warning)
+    {
+        var policy = new DatabasePolicy { IsAsynchronous = isConfigured, MaxLoss = 1000 };
+        var cluster =
+            s_cluster with { Self = "n1", Record = s_cluster.Record! with { Needed = 0 }, Scores = [("n2", score)] };
+        Assert.Equal(warning, string.Join(' ', ReadinessRules.UnchosenRisk(policy, cluster).Split(' ').Take(4)));
+    }
+
     [Fact]
     public void A_replica_that_the_promotion_did_not_check_is_not_cleared_by_a_moment_of_streaming()
     {

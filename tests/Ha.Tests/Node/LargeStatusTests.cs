@@ -26,7 +26,8 @@ public sealed class LargeStatusTests
         var view = new ReplicaView("n1", world.Cib, new EpochState.Active(2, ["n1", "n2"], "n1"), 9, ["n1", "n2"]);
         var status = StatusView.Of(view, PolicyEngine.Plan(world.Cib, world.Now), world.Now);
         Assert.Equal(15, status.Attention.Count(item => item.Text.StartsWith('r')));
-        var line = Assert.Single(StatusText.Of(status).Split('\n'), one => one.StartsWith("  ! r", StringComparison.Ordinal));
-        Assert.Contains(" and 12 more resources: n3 must first be fenced", line, StringComparison.Ordinal);
+        var lines = StatusText.Of(status).Split("\n\n")[0].Split('\n');
+        Assert.Single(lines, one => one.StartsWith("  ! ", StringComparison.Ordinal));
+        Assert.Equal((9, "      and 9 more      ha conditions list"), (lines.Length, lines[^1]));
     }
 }

@@ -33,7 +33,7 @@ public sealed class PatchTests
     {
         Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: false, isReady: true, _world.Now));
         Assert.Null(PatchRules.Next(ViewOf("n3"), hasRebooted: true, isReady: true, _world.Now));
-        Assert.Equal("the cluster is DEGRADED", PatchRules.WhyNotReady(Status()));
+        Assert.Equal("the cluster is DEGRADED (node-patching/n2)", PatchRules.WhyNotReady(Status()));
 
         while (PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now) is { } change)
         {

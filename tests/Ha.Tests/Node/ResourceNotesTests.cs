@@ -54,6 +54,6 @@ public sealed class ResourceNotesTests
     private void Do(params string[] commands) => Array.ForEach(commands, command => _world.Do(command, ""));
 
     private string Notes() => string.Concat(
-        ResourceNotes.Attention(_world.Cib, PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now)
+        StatusView.Of(FileWhyView.ViewOf(_world.Cib), PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now).Attention
             .Select(note => note.Text));
 }

@@ -32,10 +32,6 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
 
     private bool IsRunningHere => Held is { Phase: PatchPhase.Running } held && held.Node == Self;
 
-    // After its own failure, this node is usually still drained, which makes the cluster degraded.
-    private bool IsRetry => Held is not null && _status.State != "DOWN"
-        && _status.Nodes.All(node => node.State == "online" || node.Name == Self);
-
     public static Command Make()
     {
         var words = new Argument<string[]>("command") { Description = "The command to run while the node is drained (in standby). Put -- before it", Arity = ArgumentArity.ZeroOrMore };
@@ -86,7 +82,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     {
         var obstacle = Held is { } held && (held.Phase != PatchPhase.Failed || held.Node != Self)
             ? $"an earlier 'ha node patch' {(held.Phase == PatchPhase.Failed ? "has failed" : "has not finished yet")} on {held.Node}"
-            : IsRetry ? null : WhyNotReady(reboots);
+            : WhyNotReady(reboots);
         var running = program.Length > 0 ? $", run '{string.Join(' ', program)}'" : "";
         return Done(
             (obstacle is null ? "" : $"'ha node patch' cannot begin now, because {obstacle}. ")
@@ -96,7 +92,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
     }
 
     private string? WhyNotReady(bool reboots) =>
-        PatchRules.WhyNotReady(_status) ?? PatchRules.WhyNeeded(_cib, Self, reboots, Now);
+        PatchRules.WhyNotReady(_status, isRetry: Held is not null) ?? PatchRules.WhyNeeded(_cib, Self, reboots, Now);
 
     private int Done(string text, bool isChanged = true)
     {
@@ -197,7 +193,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
                 continue;
             }
 
-            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : IsRetry ? null : WhyNotReady(reboots));
+            var obstacle = _error?.Text.TrimEnd('.') ?? (isOthers ? "this node has no quorum" : WhyNotReady(reboots));
             var own = new PatchLock(Self, PatchPhase.Running, Now + (long)limit.TotalSeconds)
             {
                 Boot = HostBoot.CurrentName,
@@ -211,7 +207,7 @@ internal sealed class PatchCommand(Invocation call, NodeClient client, TimeSpan 
             unconfirmed.AddRange(obstacle is null && _isOutcomeUnknown ? [own] : []);
             if (_error is { Code: ExitCode.NotPermitted } || Now - freeSince >= s_readyTimeout.TotalSeconds)
             {
-                var need = _status.State == "HEALTHY" ? "" : "Patching requires a cluster without problems such as offline nodes or failed resources. ";
+                var need = _status.State == "HEALTHY" ? "" : "Patching requires a cluster without problems such as offline nodes or failed resources. To accept a warning, run 'ha conditions ack KEY'. ";
                 return obstacle is null
                     ? call.Fail(_error! with { Text = $"'ha node patch' did not drain or patch {Self}, because its request for the cluster-wide patch lock failed. {_error!.Text}" })
                     : call.Fail(ExitCode.Refused, _error is not null ? $"'ha node patch' did not start on {Self}, because it cannot read the cluster's state. {_error.Text}"

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Cli.Commands.Queries;
 using Ha.Cli.Text;
 using Ha.Hocon;
@@ -132,7 +133,7 @@ internal static class ConfigCommands
             var dialect = parsed.GetValue(version) == "2.1" ? CibDialect.Pacemaker21 : CibDialect.AsWritten;
             var text = parsed.GetValue(form) == "conf"
                 ? ClusterFileWriter.Write(cib.Configuration)
-                : CibXmlWriter.Write(cib, dialect);
+                : CibXmlWriter.Write(RecordRegistry.ForExport(cib), dialect);
             if (parsed.GetValue(output) is { } target && !TryWrite(target, text, out var error))
             {
                 return call.Fail(ExitCode.Failed, $"Cannot write {target}: {error}");

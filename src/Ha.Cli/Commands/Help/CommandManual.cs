@@ -109,6 +109,17 @@ internal static class CommandManual
             ("Explain the state of a resource", "ha why web"),
             ("Explain why the resource web does not run on n2", "ha why web --on n2"),
             ("Explain the state that the resource web had 20 minutes ago", "ha why web --at 20m")),
+        new("conditions", Inspect, """
+            Lists everything that is wrong, with each consequence under its cause. A problem's key is the same in alerts
+            and metrics. An acknowledged warning stays visible, but does not block 'ha node patch'.
+            """,
+            ("List the problems", "ha conditions list"),
+            ("Accept that n3 is down until it returns", "ha conditions ack node-down/n3")),
+        new("records", Inspect, """
+            Shows the internal state that the daemon and the built-in agents keep in the CIB.
+            Change a record only if the status reports it as unreadable.
+            """,
+            ("List the records", "ha records list")),
         new("events", Inspect, """
             Shows configuration changes, resource operations, fencing and membership changes, oldest first. Times are in
             UTC.

@@ -145,7 +145,7 @@ internal static class QueryCommands
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind")
         {
-            Description = "Show only events of this kind: config, plan (actions that the scheduler planned), op (operation results), fence, member (membership), "
+            Description = "Show only events of this kind: condition (a problem began or ended), config, plan (actions that the scheduler planned), op (operation results), fence, member (membership), "
                 + "history (problems with saving past events and configuration revisions)",
         };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };

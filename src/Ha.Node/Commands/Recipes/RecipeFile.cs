@@ -39,6 +39,9 @@ internal static class RecipeFile
               failure-timeout = 10m       # Clear the fail count after this long without a failure.
             }
 
+            # One alert when a problem begins, and one when it ends. To be paged, use ha:mail or ha:webhook as the path.
+            alerts.problems { path = "ha:journal", events = [conditions] }
+
             {{fencing}}
             {{resources}}
 

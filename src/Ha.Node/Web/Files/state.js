@@ -3,7 +3,8 @@
 import { fill, h, icon, write } from './dom.js';
 import { follow, heardAt } from './node.js';
 import { count, list, ofNode, verdicts } from './words.js';
-import { help, placeOf, previews } from './command.js';
+import { placeOf } from './command.js';
+import { problemCard, problemsOf } from './problems.js';
 import { Picture } from './picture.js';
 import { why } from './why.js';
 
@@ -48,7 +49,7 @@ function show(status) {
   last = status;
   shownAt = heardAt;
   showVerdict(status);
-  showAttention(status.attention);
+  showAttention(problemsOf(status));
   nodesTitle.textContent = status.nodes.length > 0 ? 'Nodes' : 'No nodes';
   const isCrowd = status.nodes.length > crowd;
   nodes.classList.toggle('crowd', isCrowd);
@@ -93,12 +94,13 @@ function leaves(resources) {
 
 function sentence(status) {
   const down = leaves(status.resources).filter(resource => resource.down || (resource.cause && resource.on.length === 0));
+  const problems = problemsOf(status).filter(one => one.cause.severity !== 'info').length;
   switch (status.state) {
     case 'HEALTHY':
       return status.resources.length === 0 ? 'All nodes are online. No resources are configured.' : 'All enabled resources are running.';
     case 'DEGRADED':
-      return `${down.length > 0 || leaves(status.resources).some(resource => resource.stale || resource.cause) ? 'No outage is detected' : 'All enabled resources are running'}, but ${count(status.attention.length, 'problem')} `
-        + `${status.attention.length === 1 ? 'needs' : 'need'} attention.`;
+      return `${down.length > 0 || leaves(status.resources).some(resource => resource.stale || resource.cause) ? 'No outage is detected' : 'All enabled resources are running'}, but ${count(problems, 'problem')} `
+        + `${problems === 1 ? 'needs' : 'need'} attention.`;
     case 'DOWN':
       return down.length === 0 ? 'A service that should be running is down.'
         : `${list(down.map(resource => resource.id))} ${down.length === 1 ? 'is' : 'are'} down.`;
@@ -124,17 +126,10 @@ function showVerdict(status) {
 function showAttention(all) {
   attention.hidden = all.length === 0;
   const shown = showsAll ? all : all.slice(0, mostShown);
-  fill(attention, h('h2', { id: 'attention' }, 'Problems'), h('ol', { class: 'advice' }, shown.map(item =>
-    h('li', {}, h('b', {}, item.text), help(item.next || questionOf(item.text)), item.next ? [] : previews(item.text)))),
+  fill(attention, h('h2', { id: 'attention' }, 'Problems'), h('ol', { class: 'advice' }, shown.map(one => problemCard(one, last))),
   shown.length < all.length && h('button', {
-    class: 'link', type: 'button', 'data-key': 'all', onclick: () => { showsAll = true; showAttention(last.attention); },
+    class: 'link', type: 'button', 'data-key': 'all', onclick: () => { showsAll = true; showAttention(problemsOf(last)); },
   }, `Show all ${all.length}`));
-}
-
-// The node has no command against a host that is gone, but can say why it counts as gone.
-function questionOf(text) {
-  const node = last.nodes.find(one => text.startsWith(`${one.name} `));
-  return node ? `ha why ${node.name}` : '';
 }
 
 const noteOf = node => (node.note === `it is ${node.state}` ? '' : node.note);

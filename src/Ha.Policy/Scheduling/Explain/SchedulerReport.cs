@@ -151,7 +151,7 @@ internal sealed class SchedulerReport
             IsBlocked = resource.IsBlocked,
             IsWanted = !_run.Options.IsStopAll && !resource.IsRemoved
                 && main.Code is not (Cause.TargetStopped or Cause.CloneMax or Cause.CloneNodeMax),
-            InFlight = pending is { } busy ? $"{busy.Entry.Operation} on {busy.Node.Name}" : "",
+            InFlight = pending is { } busy ? new OperationInFlight(busy.Entry.Operation, busy.Node.Name) : null,
             Scores = _run.Nodes.ToValueMap(node => node.Name, node => Score.Of(resource.Allowed[node.Index])),
             Reasons = Sorted(reasons),
             PromotionReasons = resource.Top().IsPromotable ? Sorted(PromotionReasonsOf(resource)) : [],

@@ -1,0 +1,115 @@
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+using Ha.Policy.Live;
+
+namespace Ha.Api.Health;
+
+/// <summary>Resources that do not run as configured, or could not fail over.</summary>
+internal static class ResourceConditions
+{
+    public static readonly ConditionKind Down = new("resource-down", Severity.Critical);
+    public static readonly ConditionKind Degraded = new("resource-degraded", Severity.Warning);
+    public static readonly ConditionKind Restarting = new("resource-restarting", Severity.Warning);
+    public static readonly ConditionKind NotStopped = new("resource-not-stopped", Severity.Warning);
+    public static readonly ConditionKind Unstable = new("resource-unstable", Severity.Warning);
+    public static readonly ConditionKind FailureIgnored = new("failure-ignored", Severity.Warning);
+    public static readonly ConditionKind NoSpareNode = new("no-spare-node", Severity.Warning);
+    public static readonly ConditionKind AgentWarning = new("agent-warning", Severity.Warning);
+
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+    [
+        .. RestartRequests.Of(input.Cib.Configuration)
+            .Select(one => Restarting.Of(one.Id, $"{one.Id} is being restarted", "ha events -f")),
+        .. NotAsConfigured(input),
+        .. StillRunning(input.Cib, input.Plan),
+        .. AfterFailures(input.Cib, input.Plan, input.Now),
+        .. from note in AgentNotes.Of(input.Cib)
+           let id = note.ResourceId
+           select AgentWarning.Of(id, $"{id} on {note.Node}: {note.Text}", $"ha why {id}").CausedBy(KeysOf(id))
+               with { Part = note.Node },
+    ];
+
+    /// <summary>Returns the keys of the conditions that say that a resource does not run as configured.</summary>
+    public static IEnumerable<string> KeysOf(string resource) => [Down.KeyOf(resource), Degraded.KeyOf(resource)];
+
+    private static IEnumerable<Condition> NotAsConfigured(HealthInput input)
+    {
+        // A stopped fence device is no outage: it is only not monitored, and nodes can still use it.
+        var services = input.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
+            .Where(one => one is Primitive { IsFencingDevice: false }).Select(one => one.Id).ToHashSet();
+        var causes = new Lazy<ResourceCauseKeys>(() => new ResourceCauseKeys(input));
+        foreach (var planned in input.Plan.Resources)
+        {
+            var (id, resource) = (planned.Id, HealthRules.WithLocalResults(input.View, planned, input.Local));
+            var isDown = services.Contains(id) && HealthRules.IsDown(input.View, input.Plan, resource, input.Local);
+            if (!isDown && !HasProblem(planned))
+            {
+                continue;
+            }
+
+            var change = HasProblem(planned) ? WhyAnswer.PlannedChange(planned) : null;
+            var state = string.Join(" and ", new[] { isDown ? "is down" : null, change }.OfType<string>());
+            var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
+            yield return (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}")
+                .CausedBy(causes.Value.Of(planned));
+        }
+    }
+
+    private static bool HasProblem(ResourcePlan resource) => resource.IsWanted && resource.Code switch
+    {
+        Cause.None or Cause.MaintenanceCluster or Cause.TargetUnpromoted => false,
+        Cause.Running => resource.InFlight?.Task is OperationName.Start or OperationName.Stop,
+        _ => true,
+    };
+
+    // Explains an outage that the scheduler does not know about.
+    private static string UnplannedReason(HealthInput input, ResourcePlan resource) => resource switch
+    {
+        { FailedOn.IsEmpty: false } => $"it has failed on {CauseText.Join(resource.FailedOn)}",
+        _ when input.Local.HasStopped(resource.Id) => $"{input.View.Self} stopped it while it had no quorum",
+        { ActiveOn.IsEmpty: true } => "it runs on no node",
+        _ when HealthRules.LacksPromotion(resource) => "none of its instances is promoted",
+        _ => $"it was started on {CauseText.Join(resource.ActiveOn)}, but is not known to serve clients",
+    };
+
+    private static IEnumerable<Condition> StillRunning(Cib cib, Plan plan)
+    {
+        if (!StatusView.IsInMaintenance(cib))
+        {
+            return HealthRules.UnstoppableResources(cib, plan).Select(one => NotStopped.Of(
+                one.Id,
+                $"{one.Id} should be stopped, but may still be running on {string.Join(", ", one.ActiveOn)}, and the cluster is not stopping it. "
+                    + "Possible causes are a failed stop and maintenance mode; the command ha why shows the actual cause.",
+                $"ha why {one.Id}"));
+        }
+
+        var configured = cib.Configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id).ToHashSet();
+        var removed = plan.Resources.Where(one => !one.ActiveOn.IsEmpty && !configured.Contains(one.Id));
+        return removed.Select(one => NotStopped.Of(
+            one.Id,
+            $"{one.Id} was removed from the configuration, but still runs on {string.Join(", ", one.ActiveOn)}. It will be stopped when maintenance mode ends.",
+            $"ha why {one.Id}"));
+    }
+
+    private static IEnumerable<Condition> AfterFailures(Cib cib, Plan plan, long now) =>
+    [
+        .. from failed in HealthRules.IgnoredFailures(cib, plan)
+           let id = failed.Resource
+           select FailureIgnored.Of(
+               id, $"The monitor of {id} fails on {failed.Node}, but the cluster is configured to ignore the failure.",
+               $"ha restart {id}  (run this to recover {id})") with { Part = failed.Node },
+        .. from banned in HealthRules.WithoutSpareNode(cib, plan)
+           select NoSpareNode.Of(
+               banned.Resource,
+               $"{banned.Resource} cannot fail over, because earlier failures have banned it from every other online node ({banned.Nodes}). Correct the cause, then clear the failure.",
+               $"ha cleanup {banned.Resource}"),
+        .. from failed in FailureStreaks.RecentlyRestarted(cib, now).Distinct()
+           join resource in plan.Resources on failed.Resource equals resource.Id
+           where resource.ActiveOn.Contains(failed.Node)
+           select Unstable.Of(
+               resource.Id,
+               $"{resource.Id} is running again on {failed.Node}, but is unstable. It has just failed there {failed.Count} times in a row.",
+               $"ha why {resource.Id}"),
+    ];
+}

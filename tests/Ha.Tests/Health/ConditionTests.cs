@@ -1,0 +1,220 @@
+using System.Reflection;
+using Ha.Actors.Messaging;
+using Ha.Api;
+using Ha.Api.Health;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli.Text;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Policy;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Tests.Tidy;
+
+namespace Ha.Tests.Health;
+
+/// <summary>Each kind of condition is raised and cleared, whatever the wording of the messages.</summary>
+public sealed class ConditionTests
+{
+    private const string Clone = "resources.site.agent = \"ocf:lab:site\", clones.sites.of = site\n";
+    private const string Balancer = Clone + "balancers.lb { listen = \"10.0.0.100:80\", forward = direct, servers-of = sites }\n";
+    private const string Database = "resources.db.agent = \"ha:postgresql\", clones.dbs { of = db, meta.promotable = true }\n";
+    private const string Crash = "answer monitor web on n2 rc 1; monitor web on n2; answer monitor web on n2 ok; settle; pass 1; settle";
+
+    private static readonly Dictionary<string, Case> s_cases = new()
+    {
+        ["no-quorum"] = new(world => world.HasQuorum = false, world => world.HasQuorum = true),
+        ["peer-problem/n2/no-heartbeat"] = new(
+            world => world.PeerProblems = [new PeerProblem("n2", PeerProblemKind.NoHeartbeat, "silent")],
+            world => world.PeerProblems = []),
+        ["link-down/n2/n3"] = Attribute(LinkReport.Attribute, "n2"),
+        ["fencing-failed/n3"] = new(FailFencing, world => world.Do("confirm-off n3")),
+        ["watchdog-missing/n3"] = File("fencing.power.targets = [n1, n2], cluster.properties.fencing-watchdog-timeout = 30s"),
+        ["fence-device-missing"] = Commands("meta power target-role Stopped", "meta power target-role -"),
+        ["sbd-failed/n3"] = Attribute(SbdReport.Attribute, "sbd is not running"),
+        ["node-not-unfenced/n3"] = new(FailUnfencing, world => world.Configure("")),
+        ["node-about-to-reset/n2"] = Attribute(LateFencing.Attribute, "f1,n2,imminent,0,"),
+        ["fencing-disabled"] = Option("fencing-enabled", "false"),
+        ["stop-all-resources"] = Option("stop-all-resources", "true"),
+        ["cluster-stopping"] = Commands("property stop-all-resources on; settle", "property stop-all-resources -"),
+        ["cluster-maintenance"] = Option("maintenance-mode", "true"),
+        ["node-down/n3"] = Commands("lose n3; settle", "join n3; settle"),
+        ["node-drained/n3"] = Commands("attribute n3 standby on", "attribute n3 standby -"),
+        ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
+        ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
+        ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
+        ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),
+        ["resource-down/web"] = Commands("lose n2", "settle"),
+        ["resource-degraded/site"] = Commands("attribute n3 standby on; settle", "attribute n3 standby -; settle") with { More = Clone },
+        ["resource-restarting/web"] = Commands("meta web restart-requested 1", "meta web restart-requested -"),
+        ["resource-not-stopped/web"] = Commands("meta web is-managed false; meta web target-role Stopped; settle", "meta web is-managed -; settle"),
+        ["resource-unstable/web"] = Commands($"{Crash}; {Crash}", "pass 60"),
+        ["failure-ignored/web/n2"] = Commands("answer monitor web on n2 rc 1; monitor web on n2", "answer monitor web on n2 ok; cleanup web; settle")
+            with { More = "resources.web.op.monitor.on-fail = ignore" },
+        ["no-spare-node/web"] = Commands("transient n1 fail-count-web#start_0 INFINITY; transient n3 fail-count-web#start_0 INFINITY", "cleanup web"),
+        ["agent-warning/vip/n3"] = Attribute("vip-note-vip", "no BGP session"),
+        ["database-role-unknown/db/n1"] = new(StartDatabase, world => world.Do("meta dbs target-role Stopped; settle")),
+        ["database-asynchronous/db"] = File(Database + "resources.db.params { synchronous = \"off\", max_loss = 1000 }"),
+        ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
+        ["node-not-listed/n3"] = Option(MemberList.Option, Members(2)),
+        ["balancer-down/lb/n2"] = Report(state: "failing"),
+        ["server-failing/lb/a"] = Report(state: "failing"),
+        ["balancer-degraded/lb/n2"] = Report(problem: "nft failed"),
+        ["balancer-without-address/lb"] = Report(isActive: false),
+        ["balancer-bypassed/lb/n2"] = new(Bypass, world => world.Configure("")) { More = Balancer },
+        ["alert-undelivered/log/n3"] = Attribute(FailingAlerts.Attribute, "[\"log\"]"),
+        ["record-unreadable/redis-record-db"] = Option("redis-record-db", "garbage"),
+        ["node-outdated/n3"] = Commands("property ha-record-feature-level 3; transient n3 #ha-completes-restarts true", "transient n3 #ha-feature-level 3"),
+    };
+
+    public static TheoryData<string> Keys => [.. s_cases.Keys];
+
+    [Theory, MemberData(nameof(Keys))]
+    public void A_condition_begins_and_ends(string key)
+    {
+        var world = new HealthWorld(s_cases[key].More);
+        Assert.Equal("HEALTHY", world.Status.State);
+        s_cases[key].Raise(world);
+        Assert.Contains(key, world.Status.Conditions!.Select(one => one.Key));
+        Assert.Equal(Decisions(world.Status), Decisions(StatusView.Of(world.View, Scrambled(world.Plan), world.Now)));
+        s_cases[key].Clear(world);
+        Assert.DoesNotContain(key, world.Status.Conditions!.Select(one => one.Key));
+    }
+
+    [Fact]
+    public void Each_code_has_a_case_and_is_in_the_manual()
+    {
+        var codes = typeof(Condition).Assembly.GetTypes()
+            .SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
+            .Where(field => field.FieldType == typeof(ConditionKind))
+            .Select(field => ((ConditionKind)field.GetValue(null)!).Code).Order().ToList();
+        Assert.Equal(codes, s_cases.Keys.Select(key => key.Split('/')[0]).Order());
+        var manual = System.IO.File.ReadAllText($"{SourceTree.Root}/docs/monitoring.md");
+        Assert.All(codes, code => Assert.Contains($"`{code}`", manual, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("lose n2", "node-down/n2")]
+    [InlineData("lose n2; settle", "node-down/n2")]
+    [InlineData("die n2", "node-down/n2")]
+    [InlineData("attribute n2 standby on; settle", "node-drained/n2")]
+    [InlineData("answer monitor vip on n2 rc 6; monitor vip on n2; settle", "resource-down/vip")]
+    public void One_cause_is_one_problem(string commands, string cause)
+    {
+        var world = new HealthWorld(Clone);
+        world.Do(commands);
+        Assert.Equal([cause], world.Status.Conditions!.Select(one => one.Cause ?? one.Key).Distinct());
+        Assert.Single(
+            StatusText.Of(world.Status).Split('\n'), line => line.StartsWith("  ! ", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_chosen_or_acknowledged_risk_stays_visible_and_blocks_no_patch()
+    {
+        var world = new HealthWorld(Clone);
+        world.Do("property fencing-enabled false; attribute n3 standby on; settle");
+        Assert.Equal("the cluster is DEGRADED (node-drained/n3)", PatchRules.WhyNotReady(world.Status));
+        world.Apply(new Acknowledgment("node-drained/n3").Store(""));
+        Assert.Equal(("DEGRADED", null), (world.Status.State, PatchRules.WhyNotReady(world.Status)));
+
+        world.Do($"transient n2 {DiskReport.Attribute} /var");
+        Assert.NotNull(PatchRules.WhyNotReady(world.Status));
+    }
+
+    [Fact]
+    public void An_outage_blocks_a_patch_although_its_cause_is_acknowledged()
+    {
+        var world = new HealthWorld();
+        world.Do("lose n2");
+        world.Apply(new Acknowledgment("node-down/n2").Store(""));
+        Assert.StartsWith("the cluster is DOWN", PatchRules.WhyNotReady(world.Status), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_preview_of_a_power_off_confirmation_shows_the_starts_that_waited_for_fencing()
+    {
+        var world = new HealthWorld();
+        world.Do("lose n2");
+        var preview = PreviewView.Of(world.Cib, new CibChange.ConfirmOff("n2", "root", "", world.Now), world.Now);
+        Assert.Contains(preview.Reply.Actions, line => line.StartsWith("start vip", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_cleanup_succeeds_although_a_stopped_member_keeps_the_next_one_stopped()
+    {
+        var world = new HealthWorld();
+        world.Do("meta vip target-role Stopped; settle");
+        Assert.Empty(OutcomeView.Failures(new CibChange.Cleanup(null, null, ""), world.Cib, world.Cib, world.Now));
+    }
+
+    private static string Decisions(StatusReply status) =>
+        $"{status.State} {status.Transition} {PatchRules.WhyNotReady(status)} "
+        + string.Join(' ', status.Conditions!.Select(one => one with { Text = "", Next = "" }));
+
+    private static Plan Scrambled(Plan plan) => plan with
+    {
+        Nodes = [.. plan.Nodes.Select(node => node with { Text = "x", Reason = "y" })],
+        Resources = [.. plan.Resources.Select(Scrambled)],
+    };
+
+    private static ResourcePlan Scrambled(ResourcePlan resource) => resource with
+    {
+        Text = "z",
+        Reasons = [.. resource.Reasons.Select(reason => reason with { Text = "w" })],
+        Instances = [.. resource.Instances.Select(Scrambled)],
+    };
+
+    private static Case Commands(string raise, string clear) => new(world => world.Do(raise), world => world.Do(clear));
+
+    private static Case Attribute(string name, string value) => Commands($"transient n3 {name} {value}", $"transient n3 {name} -");
+
+    private static Case Option(string name, string value) =>
+        new(world => world.Set(name, value), world => world.Set(name, null));
+
+    private static Case File(string more) => new(world => world.Configure(more), world => world.Configure(""));
+
+    private static Case Report(string state = "in", string problem = "", bool isActive = true) =>
+        new(world => Publish(world, "n2", state, problem, isActive), world => Publish(world, "n2", "in", "", true))
+            { More = Balancer };
+
+    private static void Publish(HealthWorld world, string node, string state, string problem, bool isActive)
+    {
+        var report = new BalancerReport("lb", node, "10.0.0.100:80/tcp", "direct", isActive, problem, [new("a", "10.0.0.9:80", 1, state, "")]);
+        world.Do($"transient {node} {BalancerReport.AttributeOf("lb")} {report.ToText()}");
+    }
+
+    private static void Bypass(HealthWorld world)
+    {
+        world.Configure(Balancer + "constraints.location { home.score = INFINITY, off { rsc = lb-clone, node = n2, score = -INFINITY } }");
+        world.Do("meta www is-managed false; settle");
+        Publish(world, "n1", "in", "", isActive: false);
+    }
+
+    private static void StartDatabase(HealthWorld world)
+    {
+        world.Configure(Database);
+        world.Do("begin");
+    }
+
+    private static void FailFencing(HealthWorld world)
+    {
+        world.Do("lose n3; fence n3");
+        world.Apply(new CibChange.RecordFencing(
+            world.Cib.Status.Fencing[0].Id, FencingState.Failed, "", "no route", world.Now + 1));
+    }
+
+    private static void FailUnfencing(HealthWorld world)
+    {
+        world.Configure("fencing.disk { agent = fence_scsi, params.devices = /dev/sdb }, cluster.properties.fencing-watchdog-timeout = 30s");
+        world.Do($"transient n3 {UnfencingReport.Attribute} failed {UnfencingReport.Of(world.Cib, "n3").Digest} no such disk");
+    }
+
+    private static string Members(int count) => new MemberList(
+        1, (uint)count, [.. Enumerable.Range(1, count)
+            .Select(id => new ClusterMember((uint)id, $"n{id}", 1, [$"10.0.0.{id}"]))]).ToString();
+
+    private sealed record Case(Action<HealthWorld> Raise, Action<HealthWorld> Clear)
+    {
+        public string More { get; init; } = "";
+    }
+}

@@ -1,0 +1,72 @@
+using Ha.Api;
+using Ha.Api.Records;
+using Ha.InformationBase.Model;
+
+namespace Ha.Tests.Health;
+
+/// <summary>A cluster uses a feature only when all its members have it, and works while their releases
+/// differ.</summary>
+public sealed class FeatureLevelTests
+{
+    private readonly HealthWorld _world = new();
+
+    public FeatureLevelTests() =>
+        _world.Do("transient n1 #ha-feature-level 3; transient n2 #ha-feature-level 3; transient n3 #ha-completes-restarts true");
+
+    [Fact]
+    public void An_old_member_holds_the_level_back_even_while_it_is_offline()
+    {
+        Assert.Equal(2, Rise());
+        Assert.StartsWith("n3 runs a version", RefusalOfOutageAlerts(), StringComparison.Ordinal);
+        _world.Do("lose n3; settle");
+        Assert.Equal(2, Rise());
+        Assert.StartsWith("n3 is offline", RefusalOfOutageAlerts(), StringComparison.Ordinal);
+        _world.Do("join n3; transient n3 #ha-feature-level 3");
+        Assert.Equal(3, Rise());
+
+        _world.Do("lose n3; settle");
+        Assert.Null(RefusalOfOutageAlerts());
+        _world.Do("join n3; transient n3 #ha-completes-restarts true");
+        Assert.Equal(3, Rise());
+        Assert.NotNull(RefusalOfOutageAlerts());
+    }
+
+    [Fact]
+    public void A_daemon_refuses_a_cluster_above_its_level()
+    {
+        _world.Set(FeatureLevels.Option, $"{FeatureLevels.Current}");
+        Assert.Null(FeatureLevels.WhyTooNew(_world.Cib));
+        _world.Set(FeatureLevels.Option, $"{FeatureLevels.Current + 1}");
+        Assert.NotNull(FeatureLevels.WhyTooNew(_world.Cib));
+    }
+
+    [Theory]
+    [InlineData("2", true, false)]
+    [InlineData("1", false, false)]
+    [InlineData("1", true, true)]
+    public void An_action_that_a_coordinator_of_another_release_does_not_start_is_not_waited_for(
+        string coordinatorVersion, bool isQuiet, bool isSettled)
+    {
+        _world.Do($"transient n1 #ha-version {coordinatorVersion}; transient n2 #ha-version 2");
+        _world.Configure("resources.web.op.monitor.interval = 7s");
+        Assert.Equal(isSettled, SettledRules.HasNothingToStart(_world.View with { Self = "n2" }, _world.Plan, isQuiet));
+    }
+
+    private int? Rise()
+    {
+        if (FeatureLevels.PendingRise(_world.View) is { } change)
+        {
+            _world.Apply(change);
+        }
+
+        return FeatureLevels.Of(_world.Cib);
+    }
+
+    private string? RefusalOfOutageAlerts()
+    {
+        var pager = new Alert { Id = "pager", Path = "", Events = [Alert.Outages] };
+        var next = _world.Cib.Configuration with { Alerts = [pager] };
+        return FeatureLevels.Refusal(
+            new CibChange.SetConfiguration(next, "", null, ""), _world.Cib, _world.Cib with { Configuration = next });
+    }
+}
