@@ -58,8 +58,10 @@ public sealed class MixedVersionTests : IDisposable
         Move(lab, to: coordinator, coordinator);
         FailOver(lab, from: coordinator, to: other, coordinator: other);
 
-        // The released build shows a record that it does not know as an ordinary option.
+        // The released build shows a record that it does not know as an ordinary option. This build shows the same
+        // entry as a condition, or not at all.
         AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
+            .Where(line => line.Split(' ') is not [_, "WARNING:" or "CRITICAL:" or "RESOLVED:", ..])
             .Where(line => !line.Contains($" set {JsonRecords.Prefix}", StringComparison.Ordinal))));
         AwaitSame("CIB", host => lab.On(host, "/run/ha/tools/cibadmin", "-Q") is (0, var xml) ? xml : "");
     }
