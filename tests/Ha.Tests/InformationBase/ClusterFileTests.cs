@@ -177,7 +177,7 @@ public sealed class ClusterFileTests
     [InlineData("quorum { two-nodes = true }", "1:10 HA2009 unknown key two-nodes in quorum; did you mean two-node?")]
     [InlineData(
         "alerts.a { path = /x, events = [node] }",
-        "1:32 HA2011 alerts.a.events contains the unknown event type 'node' (valid types: nodes, fencing, resources, attributes); did you mean "
+        "1:32 HA2011 alerts.a.events contains the unknown event type 'node' (valid types: nodes, fencing, resources, attributes, conditions, outages); did you mean "
         + "nodes?")]
     [InlineData(
         "vrrp.routers.r { vrid = 300, interface = e, addresses = [x], members { alpha { } } }",
