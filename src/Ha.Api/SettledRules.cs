@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Records;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 

@@ -22,6 +22,9 @@ internal sealed class Interruption : IDisposable
         _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => OnSignal(context, 128 + 1));
     }
 
+    /// <summary>True if the first signal was SIGHUP. The user has then lost the terminal, and canceled nothing.</summary>
+    public static bool IsHangUp { get; private set; }
+
     /// <summary>Canceled by the first signal.</summary>
     public CancellationToken Token => _source.Token;
 
@@ -49,6 +52,7 @@ internal sealed class Interruption : IDisposable
             Environment.Exit(code);
         }
 
+        IsHangUp = context.Signal == PosixSignal.SIGHUP;
         _limit = new Timer(_ => Environment.Exit(code), null, s_gracePeriod, Timeout.InfiniteTimeSpan);
         try
         {

@@ -96,6 +96,9 @@ public sealed partial class SimulatedCluster : IDisposable
 
     internal SimulatedExitNotifier ExitNotifier { get; }
 
+    /// <summary>Null if the daemons drive no procedures. Set it before the hosts boot.</summary>
+    internal SimulatedProcedures? Procedures { get; set; }
+
     /// <summary>Returns the hosts that currently hold a virtual router's address.</summary>
     public IReadOnlyList<string> HoldersOf(string router) => Routers.Holders(router);
 
@@ -248,6 +251,7 @@ public sealed partial class SimulatedCluster : IDisposable
         };
         host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(ports)), name);
         Pager?.Connect(host, incarnation);
+        Procedures?.Connect(host, incarnation);
     }
 
     /// <summary>Suspends a host's daemon for the given time. If <paramref name="withEngine"/> is true, the engine is

@@ -13,7 +13,7 @@ internal sealed class Scene : IDisposable
     /// <summary>Boots the nodes n1, n2 and so on, and waits for their epoch.</summary>
     public Scene(
         int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null,
-        bool hasPager = false)
+        bool hasPager = false, bool hasProcedures = false)
     {
         var engine = Knobs.Default.Engine with { DetectionTime = lostAfter ?? Knobs.Default.Engine.DetectionTime };
         var knobs = new Knobs { IsEmbedded = isEmbedded, Engine = engine };
@@ -24,6 +24,12 @@ internal sealed class Scene : IDisposable
         if (hasPager)
         {
             Cluster.AddWitness(new Invariants.SimulatedPager(Cluster));
+        }
+
+        if (hasProcedures)
+        {
+            Cluster.Procedures = new Fakes.SimulatedProcedures(Cluster);
+            UseMemberList();
         }
 
         Cluster.Hosts.ToList().ForEach(host => Cluster.Boot(host.Name));
@@ -82,6 +88,18 @@ internal sealed class Scene : IDisposable
     /// <summary>Asserts that a condition holds at every step of the given time.</summary>
     public void Stays(Func<bool> holds, int seconds = 60) => Check(!Cluster.Scheduler.RunUntil(
         () => Cluster.World.Violation.Length > 0 || !holds(), TimeSpan.FromSeconds(seconds)));
+
+    private void UseMemberList()
+    {
+        var network = (Engine.EmbeddedNetwork)Cluster.Network;
+        network.Lists = new Engine.SimulatedNodeLists(network, (delay, then) => Cluster.Scheduler.After(delay, then));
+        var members = Cluster.Hosts
+            .Select(host => new ClusterMember(host.Number, host.Name, 1, [$"10.0.0.{host.Number}"])).ToValueList();
+        foreach (var member in members)
+        {
+            network.Lists.Write(member.Id, new MemberList(1, members[^1].Id, members));
+        }
+    }
 
     private void Check(bool isGood) => Assert.True(
         isGood && Cluster.World.Violation.Length == 0,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Api.Health;
+using Ha.Api.Procedures;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Alerts;

@@ -1,4 +1,5 @@
 using Ha.Actors.Membership;
+using Ha.Api.Procedures;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 
@@ -23,8 +24,9 @@ internal static class ClusterConditions
 
         if (ShutdownRules.IsClusterStopping(cib))
         {
+            var cause = ClusterStop.Running(cib) is null ? "'ha cluster stop' is running or was interrupted" : "the cluster is stopping";
             yield return (HasStoppedService(input) ? Stopping : StopAll).Of(
-                "", "No resource may run, because 'ha cluster stop' is running or was interrupted.", "ha cluster stop --cancel");
+                "", $"No resource may run, because {cause}.", "ha cluster stop --cancel");
         }
         else if (BooleanText.IsTrue(cib.Configuration.Property(ShutdownRules.StopAllOption)))
         {

@@ -33,7 +33,7 @@ internal static class Conditions
     [
         FencingConditions.Failures, QuorumConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, MemberConditions.Of,
-        BalancerConditions.Of, AlertConditions.Of, RecordConditions.Of,
+        BalancerConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>

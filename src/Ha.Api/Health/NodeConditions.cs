@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Procedures;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -102,11 +103,7 @@ internal static class NodeConditions
     {
         { Phase: PatchPhase.Failed } failed => [PatchFailed.Of(failed.Node, failed.FailureText, failed.Advice)],
         { Phase: PatchPhase.Running or PatchPhase.Rebooting } held =>
-        [
-            Patching.Of(
-                held.Node, $"{held.Node} is being patched by 'ha node patch'.",
-                "If 'ha node patch' was interrupted, run 'ha node patch --unlock' to release the lock that keeps 'ha node patch' from running on other nodes."),
-        ],
+            [Patching.Of(held.Node, $"{held.Node} is being patched by 'ha node patch'.")],
         _ => [],
     };
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Ha.Actors.Membership;
 using Ha.Actors.Replication;
+using Ha.Api.Procedures;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
@@ -22,6 +22,9 @@ internal static class FeatureLevels
 
     /// <summary>The first level at which the coordinator records conditions.</summary>
     public const int Conditions = 3;
+
+    /// <summary>The first level at which a daemon drives procedures. One such member suffices.</summary>
+    public const int Procedures = 3;
 
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = "#ha-feature-level";
@@ -45,7 +48,7 @@ internal static class FeatureLevels
             where whole.Agent is { Class: "ha", Type: "vip" } && whole.Parameters.EffectiveValue("announce") == "bgp"
             select primitive.Id)),
         new("'ha cluster stop'", 2, (_, before, after) =>
-            ShutdownRules.IsClusterStopping(after) && !ShutdownRules.IsClusterStopping(before)),
+            ClusterStop.Running(after) is { State: ProcedureStates.Running } && ClusterStop.Running(before) is null),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
             configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];
@@ -108,7 +111,8 @@ internal static class FeatureLevels
     private static int LevelOf(Cib cib, NodeState node) =>
         PublishedBy(node) ?? Of(cib) ?? (node is { IsProcessUp: true, Join: "member" } ? 0 : LastUnpublished);
 
-    private static int? PublishedBy(NodeState node)
+    /// <summary>Returns the level of a node's daemon, or null if it has not published one.</summary>
+    public static int? PublishedBy(NodeState node)
     {
         if (Parse(node.Attributes.FindFirst(Attribute)?.Value) is { } level)
         {

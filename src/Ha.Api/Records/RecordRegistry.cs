@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Ha.Actors.Membership;
+using Ha.Api.Procedures;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy.Live;
@@ -58,6 +59,10 @@ internal static class RecordRegistry
         Option(Acknowledgment.Prefix + "*", "'ha conditions ack'", "until the condition ends") with
         {
             IsReadable = text => Acknowledgment.Parse(text) is not null,
+        },
+        Option(Procedure.Prefix + "*", "a procedure", "for an hour after its end, or a day after a failure") with
+        {
+            IsReadable = text => Procedure.Parse(text) is not null,
         },
         Option(JsonRecords.Prefix + "*", "a later release", Permanent),
         .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,

@@ -36,6 +36,9 @@ internal sealed record StatusReply
     /// daemon.</summary>
     public IReadOnlyList<ConditionReply>? Conditions { get; init; }
 
+    /// <summary>The long operations that are in progress; null if there are none.</summary>
+    public IReadOnlyList<ProcedureReply>? Procedures { get; init; }
+
     /// <summary>The level that all members have reached; null until it is known.</summary>
     public int? FeatureLevel { get; init; }
 
@@ -422,6 +425,9 @@ internal sealed record CompletionReply
     JsonSerializerDefaults.Web, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusReply))]
 [JsonSerializable(typeof(ConditionsReply))]
+[JsonSerializable(typeof(ProcedureRequest))]
+[JsonSerializable(typeof(ProcedureAnswer))]
+[JsonSerializable(typeof(ProceduresReply))]
 [JsonSerializable(typeof(RecordsReply))]
 [JsonSerializable(typeof(WhyReply))]
 [JsonSerializable(typeof(EventsReply))]

@@ -35,6 +35,10 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     public static DatabaseView? Find(Cib cib, string id) =>
         All(cib).FirstOrDefault(database => database.Id == id || database.CloneId == id);
 
+    /// <summary>Returns the error for an ID that <see cref="Find"/> does not know.</summary>
+    public static string NotFound(Cib cib, string id) => NameLookup.UnknownResource(cib, id)
+        ?? $"{id} does not use ha:postgresql, ha:mariadb or ha:redis. 'ha db' works only on resources with one of these agents.";
+
     /// <summary>Returns the full name of one of the database's attributes or options.</summary>
     public string NameOf(string word) => DatabaseNames.Of(Type, word, Id);
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Resources.Fencing;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Health;
+using Ha.Api.Procedures;
 using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
@@ -15,9 +16,11 @@ namespace Ha.Api.Views;
 internal static class StatusView
 {
     public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null) =>
-        MemberStatusView.With(Of(new HealthInput(view, plan, now, local ?? LocalFacts.None)), view);
+        Of(new HealthInput(view, plan, now, local ?? LocalFacts.None));
 
-    private static StatusReply Of(HealthInput input)
+    public static StatusReply Of(HealthInput input) => MemberStatusView.With(OfConfiguredNodes(input), input.View);
+
+    private static StatusReply OfConfiguredNodes(HealthInput input)
     {
         var (view, plan, now, local) = input;
         var cib = view.Cib;
@@ -43,6 +46,8 @@ internal static class StatusView
                     .Select(one => new AttentionReply(one.Text, one.Next)),
             ],
             Conditions = Conditions.Replies(conditions, cib.Configuration),
+            Procedures = ProcedureRules.Of(cib).FindAll(procedure => procedure.IsActive) is [_, ..] procedures
+                ? procedures.ConvertAll(ProcedureRules.ReplyOf) : null,
             FeatureLevel = FeatureLevels.Of(cib),
             Balancers = view.IsActive ? BalancerView.OfDirectors(cib) : null,
             Nodes = nodes,

@@ -58,5 +58,6 @@ public static class JsonRecords
 [JsonSerializable(typeof(Acknowledgment))]
 [JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
+[JsonSerializable(typeof(Procedure))]
 [JsonSerializable(typeof(string[]))]
 internal sealed partial class RecordJson : JsonSerializerContext;

@@ -21,6 +21,7 @@ internal static class StatusText
         text.Append(CultureInfo.InvariantCulture, $", config rev {status.Revision}   {status.Transition}\n");
         text.Append(status.Conditions is { } conditions ? ConditionText.Brief(conditions)
             : string.Concat(status.Attention.Select(one => ConditionText.Line("  ! ", one.Text, one.Next))));
+        text.Append(status.Procedures is null ? "" : $"\n{ProcedureText.Table(status.Procedures)}");
         AppendNodes(text, status);
         AppendResources(text, status);
         text.Append(DatabaseText.Of(status.Databases ?? []));

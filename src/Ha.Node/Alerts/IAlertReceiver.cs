@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Api;
 using Ha.Api.Alerts;
+using Ha.Api.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;

@@ -162,12 +162,16 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     }
 
     /// <summary>Proposes a change and responds with its outcome.</summary>
-    public async Task Propose(HttpContext context, CibChange change)
+    public async Task Propose(HttpContext context, CibChange change) =>
+        await ApiServer.Write(context, await Commit(context, change), ReplyJson.Default.ChangeReply);
+
+    /// <summary>Proposes a client's change, and returns its outcome.</summary>
+    public async Task<ChangeReply> Commit(HttpContext context, CibChange change)
     {
         var (before, cancel) = (node.View, context.RequestAborted);
         if (before.Epoch is EpochState.Active active && IsUnchanged(before, change))
         {
-            var same = new ChangeReply
+            return new ChangeReply
             {
                 Outcome = "ok",
                 Text = $"No changes. The configuration is still revision {before.Cib.Revision}.",
@@ -176,8 +180,6 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 Revision = before.Cib.Revision,
                 Changed = false,
             };
-            await ApiServer.Write(context, same, ReplyJson.Default.ChangeReply);
-            return;
         }
 
         ChangeOutcome? outcome = null;
@@ -187,17 +189,16 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
                 ? await Propose(step, ApiServer.PrincipalOf(context), isAgent: false, cancel) : outcome;
         }
 
-        if (change is CibChange.SetConfiguration && outcome is ChangeOutcome.Ok ok)
+        if (change is CibChange.SetConfiguration or CibChange.SetProperty && outcome is ChangeOutcome.Ok ok)
         {
-            // The reply names the new revision, which this node may publish just after the commit.
+            // The reply names the new revision or procedure, which this node may publish just after the commit.
             for (var next = node.NextChange(cancel); node.View.CommitIndex < ok.Index; next = node.NextChange(cancel))
             {
                 await next;
             }
         }
 
-        var reply = ReplyOf(before, NodeCompletion.Of(before, change).Change, outcome!, node.View.Cib.Revision);
-        await ApiServer.Write(context, reply, ReplyJson.Default.ChangeReply);
+        return ReplyOf(before, NodeCompletion.Of(before, change).Change, outcome!, node.View.Cib.Revision);
     }
 
     // Decided here and not when the change is applied, because all releases must compute the same state from the log.

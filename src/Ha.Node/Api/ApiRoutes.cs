@@ -47,7 +47,7 @@ internal sealed class ApiRoutes
     [
         "/v1/status", "/v1/why/NAME", "/v1/events", "/v1/cib", "/v1/settled", "/v1/change", "/v1/configuration",
         "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/v1/hosts", "/metrics",
-        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/fencing", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
+        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/fencing", "/v1/procedures", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
     ];
 
     /// <summary>Registers the routes.</summary>
@@ -83,6 +83,9 @@ internal sealed class ApiRoutes
         app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
         app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));
         app.MapPost("/v1/hosts", WithoutQuery(new ApiHosts(_node, _changes, _log).Handle));
+        var procedures = new ApiProcedures(_node, _changes, _plans);
+        app.MapGet("/v1/procedures", RequireViewer(procedures.List));
+        app.MapPost("/v1/procedures", RequireViewer(WithoutQuery(procedures.Request)));
         var details = new ApiDetails(_node);
         app.MapGet("/v1/resources/{name}", RequireViewer(details.Resource));
         app.MapGet("/v1/nodes/{name}", RequireViewer(details.Node));

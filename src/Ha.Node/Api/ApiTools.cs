@@ -1,6 +1,7 @@
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Cli.CrmTools;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;

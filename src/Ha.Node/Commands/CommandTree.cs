@@ -5,6 +5,7 @@ using Ha.Cli.Commands.Changes;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Commands.Failover;
 using Ha.Cli.Commands.Help;
+using Ha.Cli.Commands.Procedures;
 using Ha.Cli.Commands.Queries;
 using Ha.Cli.Commands.Simulation;
 using Ha.Cli.Commands.VirtualRouters;
@@ -21,7 +22,10 @@ internal static class CommandTree
     private static readonly Lazy<CommandRoot> s_inProcessTree = new(Build);
 
     /// <summary>Runs a command line on the console and returns its exit code.</summary>
-    public static Task<int> Run(string[] args) => Run(args, Console.Out, Console.Error);
+    public static Task<int> Run(string[] args) => Run(
+        args is [] ? DetachedRun.TakeArguments() ?? [] : args,
+        Console.IsOutputRedirected ? Console.Out : new TerminalWriter(Console.Out),
+        Console.IsErrorRedirected ? Console.Error : new TerminalWriter(Console.Error));
 
     /// <summary>Runs a command line with the given outputs and returns its exit code.</summary>
     public static Task<int> Run(string[] args, TextWriter output, TextWriter error) =>
@@ -44,6 +48,7 @@ internal static class CommandTree
         DatabaseCommands.AddTo(root);
         BalancerCommands.AddTo(root);
         ConditionCommands.AddTo(root);
+        ProcedureCommands.AddTo(root);
         RecordCommands.AddTo(root);
         FenceCommands.AddTo(root);
         AlertCommands.AddTo(root);

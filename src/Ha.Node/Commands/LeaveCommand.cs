@@ -1,21 +1,20 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using Ha.Actors.Membership;
 using Ha.Api;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli;
+using Ha.Cli.Commands.Procedures;
 using Ha.Engine;
-using Ha.InformationBase.Model;
 using Ha.Node.Hosts;
 using Ha.Node.Settings;
 
 namespace Ha.Node.Commands;
 
 /// <summary>The <c>ha cluster leave</c> command, which takes this host out of its cluster.</summary>
-/// <remarks>The daemon shuts down as usual, and another node commits the removal by the rules of <c>ha node
-/// remove</c>. The command never claims that resources are stopped, so a node that did not shut down cleanly stays a
-/// member and is fenced.</remarks>
+/// <remarks><see cref="ClusterLeave"/> stops the daemon and removes the node. The command does both itself if this node
+/// has no quorum, or if the remaining nodes are too old. It never claims that resources are stopped, so a node that did
+/// not shut down cleanly stays a member and is fenced.</remarks>
 internal static class LeaveCommand
 {
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(30);
@@ -48,71 +47,44 @@ internal static class LeaveCommand
             }
 
             call = call.IsSocketGiven ? call : call with { Socket = settings.Socket };
-            var (refusal, effect) = await Plan(call, settings, cancel);
-            return refusal.Length > 0 ? call.Fail(ExitCode.Refused, refusal)
-                : parsed.GetValue(dryRun) ? ClusterCommands.Unchanged(call, new NodeList(), effect)
-                : parsed.GetValue(yes) || SetupSteps.IsConfirmed(call, effect)
-                ? await Leave(call, settings, isService: parsed.GetValue(config) is null, cancel)
-                : SetupSteps.NotConfirmed(call, effect);
+            var (refusal, effect, hasQuorum) = await Plan(call, settings, cancel);
+            if (refusal is not null || parsed.GetValue(dryRun))
+            {
+                return refusal is null ? ClusterCommands.Unchanged(call, new NodeList(), effect) : call.Fail(refusal);
+            }
+
+            if (!parsed.GetValue(yes) && !SetupSteps.IsConfirmed(call, effect))
+            {
+                return SetupSteps.NotConfirmed(call, effect);
+            }
+
+            return await StopDaemon(call, settings, hasQuorum, cancel) is { } error
+                ? call.Fail(error) : await Leave(call, settings, isService: parsed.GetValue(config) is null, cancel);
         });
         return command;
     }
 
-    private static async Task<(string Refusal, string Effect)> Plan(
+    private static ProcedureRequest RequestOf(NodeSettings settings) =>
+        new(ProcedureRequest.Start, $"{ClusterLeave.Kind.Name}/{settings.Name}", Yes: true);
+
+    private static async Task<(ErrorReply? Refusal, string Effect, bool HasQuorum)> Plan(
         Invocation call, NodeSettings settings, CancellationToken cancel)
     {
-        using var client = call.Connect();
-        var (state, cib, _) = await client.ReadCib(cancel);
-        var effect = $"{settings.Name} will leave the cluster permanently. "
-            + $"Its cluster key, nodes.conf, CIB, history and shared secrets will be moved to the backup directory {settings.StateDirectory}/left-TIMESTAMP.";
-        if (state is not { Active: true } || MemberList.Of(cib!.Configuration) is not { } members)
+        var (answer, error) = await new ProcedureClient(call, cancel).Send(RequestOf(settings) with { DryRun = true });
+        var files = $"Its cluster key, nodes.conf, CIB, history and shared secrets will be moved to the backup directory {settings.StateDirectory}/left-TIMESTAMP.";
+        var alone = $"{settings.Name} will leave the cluster permanently. {files}";
+        return error?.Code switch
         {
-            return ("", effect + (state is null
-                ? " ha is not running here, so this command will not stop any resources that are still running on this host."
-                : " ha will first stop the resources on this host."));
-        }
-
-        var present = cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true })
-            .Select(node => node.Name).ToValueList();
-        var stopped = PreviewView.StoppedByDrain(
-            cib, PatchRules.Drain(settings.Name, isOn: true), TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
-        return (ShutdownRules.LeaveRefusal(cib, members, present, settings.Name), stopped.Count > 0
-            ? $"{effect} No other node can run {string.Join(", ", stopped)}, so this causes an outage."
-            : $"{effect} The resources on this host will first move to other nodes.");
-    }
-
-    // Returns the exit code if the daemon keeps running.
-    private static async Task<int?> StopInTurn(Invocation call, NodeSettings settings, CancellationToken cancel)
-    {
-        var isStopped = false;
-        try
-        {
-            if (await LeaveTurn.Take(call, settings.Name, cancel) is { Length: > 0 } refusal)
-            {
-                return call.Fail(ExitCode.Refused, refusal);
-            }
-
-            var running = await StopDaemon(call, settings, cancel);
-            isStopped = running.Length == 0;
-            return isStopped ? null : call.Fail(ExitCode.Failed, running);
-        }
-        finally
-        {
-            if (!isStopped)
-            {
-                await LeaveTurn.Withdraw(call, settings.Name);
-            }
-        }
+            null => (null, $"{answer!.Text} {files} {answer.Warning}".Trim(), true),
+            ExitCode.Unreachable => (null, $"{alone} ha is not running here, so this command will not stop any resources that are still running on this host.", false),
+            ExitCode.NoQuorum or ExitCode.NoSuchObject => (null, $"{alone} ha will first stop the resources on this host.", false),
+            _ => (error, "", false),
+        };
     }
 
     private static async Task<int> Leave(
         Invocation call, NodeSettings settings, bool isService, CancellationToken cancel)
     {
-        if (await StopInTurn(call, settings, cancel) is { } failure)
-        {
-            return failure;
-        }
-
         // The other nodes need a moment to regain quorum.
         var peers = new PeerClient(settings);
         var request = new HostRequest(HostRequestKind.RemoveNode) { Name = settings.Name };
@@ -146,26 +118,43 @@ internal static class LeaveCommand
         return ClusterCommands.PrintMembership(call, new NodeList(), []);
     }
 
-    // Returns an error message, or empty once no daemon is running.
-    private static async Task<string> StopDaemon(Invocation call, NodeSettings settings, CancellationToken cancel)
+    // Returns null once no daemon is running.
+    private static async Task<ErrorReply?> StopDaemon(
+        Invocation call, NodeSettings settings, bool hasQuorum, CancellationToken cancel)
     {
         if (await DaemonProcess(call, cancel) is not { } process)
         {
-            return "";
+            return null;
         }
 
+        if (await (hasQuorum ? StopInTurn(call, settings, cancel) : StopAlone(call, settings, cancel)) is { } error)
+        {
+            return error;
+        }
+
+        // The daemon closes its socket before it closes the log, so wait for the process.
+        return await SetupSteps.WaitUntil(() => Task.FromResult(HasExited(process)), s_stopTimeout, cancel)
+            && !await SetupSteps.IsDaemonRunning(call, settings, cancel) ? null
+            : Failure("The ha daemon on this host was asked to stop but is still running, so the host has not left the cluster. Check 'ha status' for resources that are still stopping, then repeat the command.");
+    }
+
+    private static async Task<ErrorReply?> StopInTurn(Invocation call, NodeSettings settings, CancellationToken cancel)
+    {
+        var client = new ProcedureClient(call, cancel) { CancelsOnInterrupt = true };
+        var (answer, error) = await client.Send(RequestOf(settings));
+        return error ?? (await client.Follow(answer!.Procedure)).Error;
+    }
+
+    private static async Task<ErrorReply?> StopAlone(Invocation call, NodeSettings settings, CancellationToken cancel)
+    {
         call.Note("Stopping ha on this host.");
         var (answers, error) = await HostRequests.Send(
             call, new HostRequest(HostRequestKind.Stop) { Nodes = [settings.Name] }, cancel);
-        var problem = error?.Text ?? HostRequests.Problems(answers!);
-
-        // The daemon closes its socket before it closes the log, so wait for the process.
-        return problem.Length > 0
-            ? $"This host ({settings.Name}) has not left the cluster, because the request to stop its ha daemon failed. {problem} Once the error is fixed, run 'systemctl stop ha', then repeat the command."
-            : await SetupSteps.WaitUntil(() => Task.FromResult(HasExited(process)), s_stopTimeout, cancel)
-                && !await SetupSteps.IsDaemonRunning(call, settings, cancel) ? ""
-            : "The ha daemon on this host was asked to stop but is still running, so the host has not left the cluster. Check 'ha status' for resources that are still stopping, then repeat the command.";
+        return (error?.Text ?? HostRequests.Problems(answers!)) is not { Length: > 0 } problem ? null
+            : Failure($"This host ({settings.Name}) has not left the cluster, because the request to stop its ha daemon failed. {problem} Run 'systemctl stop ha', then repeat the command.");
     }
+
+    private static ErrorReply Failure(string text) => new() { Code = ExitCode.Failed, Text = text };
 
     private static async Task<int?> DaemonProcess(Invocation call, CancellationToken cancel)
     {

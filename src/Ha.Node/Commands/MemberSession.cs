@@ -25,9 +25,9 @@ internal sealed class MemberSession(
     private ErrorReply? _error;
     private bool _wasQuorate;
 
-    public Invocation Call { get; private set; } = call;
+    public Invocation Call => call;
 
-    public CancellationToken Cancel { get; private set; } = cancel;
+    public CancellationToken Cancel => cancel;
 
     /// <summary>This host's nodes.conf; empty with corosync.</summary>
     public NodeList File => file;
@@ -172,9 +172,6 @@ internal sealed class MemberSession(
         var (answers, error) = await HostRequests.Send(Call, request, Cancel);
         return answers ?? [new HostAnswer(settings.Name, HostAnswer.Failed, error!.Text)];
     }
-
-    /// <summary>Lets the session undo its changes after an error or Ctrl-C, without printing a second result.</summary>
-    public void BeginCleanup() => (Cancel, Call) = (CancellationToken.None, Call with { Out = TextWriter.Null });
 
     public int UnknownNode(string name) => Call.Fail(
         ExitCode.NoSuchObject,

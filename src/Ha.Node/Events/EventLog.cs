@@ -3,6 +3,7 @@ using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Alerts;
 using Ha.Api.Health;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -238,9 +239,23 @@ internal sealed class EventLog
             return [New("config", $"{principal} {verb} {key}{ReasonSuffix(set.Reason)}")];
         }
 
+        if (set.Name.StartsWith(Procedure.Prefix, StringComparison.Ordinal) && Procedure.Parse(set.Value) is { } next)
+        {
+            return TextOf(principal, Procedure.Parse(set.Seen), next) is not { } text ? []
+                : [New("config", text + ReasonSuffix(set.Reason)) with { Code = $"procedure-{next.State}", Node = next.Node, Resource = next.Resource }];
+        }
+
         // Only an administrator's repair has a reason.
         return set.Reason.Length == 0 ? [] : [New("config", $"{principal} changed the record {set.Name}{ReasonSuffix(set.Reason)}")];
     }
+
+    private static string? TextOf(string principal, Procedure? before, Procedure next) => next switch
+    {
+        { State: ProcedureStates.Canceling } => next.Error.Length > 0 ? null : $"{principal} canceled {next.Key}",
+        _ when before?.Id != next.Id => $"{principal} started {next.Key}",
+        _ when ProcedureRules.TextOf(before) == ProcedureRules.TextOf(next) => null,
+        _ => $"{next.Key}: {ProcedureRules.TextOf(next)}",
+    };
 
     // True if a probe found the resource already running. This is reported as an event, so that it is clear where a
     // second copy came from if the cluster later stops both.

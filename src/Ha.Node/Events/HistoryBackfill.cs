@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.History;
 
 namespace Ha.Node.Events;

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Health;
+using Ha.Api.Procedures;
 using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
@@ -10,6 +11,7 @@ using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
 using Ha.Node.Commands;
 using Ha.Node.Events;
+using Ha.Resources.Agents;
 
 namespace Ha.Node.Hosting;
 
@@ -57,9 +59,16 @@ internal sealed partial class NodeHost
             Warn),
         new StateTimes(_settings.StateDirectory, Warn));
 
+    private Task<HealthInput> Observe(ReplicaView view, long now) =>
+        Task.Run(() => new HealthInput(view, _plans.Of(view, now), now, Local));
+
+    private void StartDrivingProcedures() => _system.ActorOf(ProcedureActor.PropsOf(_node, new ProcedurePorts(
+        new OwnHost(_incarnation, HostBoot.CurrentName, process => Directory.Exists($"/proc/{process}")), Observe,
+        HostService.Stop)));
+
     private void StartReportingConditions() => _system.ActorOf(ConditionActor.PropsOf(_node, new ConditionPorts(
-        _incarnation, (view, now) => Task.Run(() => new HealthInput(view, _plans.Of(view, now), now, Local)),
-        cib => FeatureLevels.Of(cib) >= FeatureLevels.Conditions, () => _localEvents.Facts.HasLostQuorum,
+        _incarnation, Observe, cib => FeatureLevels.Of(cib) >= FeatureLevels.Conditions,
+        () => _localEvents.Facts.HasLostQuorum,
         change =>
         {
             _localEvents.Add(change);

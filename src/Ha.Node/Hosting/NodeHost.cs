@@ -187,7 +187,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var access = new AccessLog(
             Logging.GetLogger(_system.EventStream, "api").Write, TimeProvider.System);
         _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
-        HostService.FollowPatches();
+        StartDrivingProcedures();
         StartReportingConditions();
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);

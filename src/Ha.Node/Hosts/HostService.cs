@@ -6,7 +6,9 @@ using System.Text.Json;
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
+using Ha.Cli;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Model;
@@ -26,7 +28,6 @@ internal sealed class HostService : IDisposable
     private readonly INodeGateway _node;
     private readonly PeerClient _peers;
     private readonly KeyRotation _keys;
-    private readonly Action<string> _warn;
     private readonly CancellationTokenSource _ended = new();
     private readonly SemaphoreSlim _reportSlot = new(1);
 
@@ -40,7 +41,6 @@ internal sealed class HostService : IDisposable
         NodeSettings settings, INodeGateway node, Func<string> reloadKey, Func<Task> leave, Action<string> warn)
     {
         (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
-        _warn = warn;
         Shutdown = new JointShutdown(settings, node, leave);
         Secrets = new SecretSharing(
             settings, () => node.View.LinkMembers, name => Witnesses.Contains(node.View.Cib.Configuration, name), warn);
@@ -82,8 +82,23 @@ internal sealed class HostService : IDisposable
         return JsonSerializer.SerializeToUtf8Bytes(answers[0], ReplyJson.Default.HostAnswer);
     }
 
-    /// <summary>Begins the daemon's part of <c>ha node patch</c>. The node must have loaded its state.</summary>
-    public void FollowPatches() => _ = new PatchWatcher(_settings, _node, _warn).Run(_ended.Token);
+    /// <summary>Asks daemons to shut down, unless one of them cannot be reached.</summary>
+    /// <returns>An error, or an empty string.</returns>
+    public async Task<string> Stop(DaemonStop stop)
+    {
+        string[] kinds = [HostRequestKind.Ping, stop.IsDissolving ? HostRequestKind.Dissolve : HostRequestKind.Stop];
+        foreach (var kind in Shutdown.HasBegun ? [] : kinds)
+        {
+            var answers = await Ask(stop.Nodes, new HostRequest(kind) { Nodes = stop.Together }, _ended.Token);
+            if (HostRequests.Problems(answers) is { Length: > 0 } problems)
+            {
+                return $"{_settings.Name} could not stop ha on {string.Join(", ", stop.Nodes)}. {problems} "
+                    + $"To finish, run '{(stop.IsDissolving ? "ha cluster leave" : "systemctl stop ha")}' there. To run the resources again, cancel the procedure.";
+            }
+        }
+
+        return "";
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();

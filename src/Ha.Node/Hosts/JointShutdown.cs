@@ -17,12 +17,14 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
 {
     private static readonly TimeSpan s_othersTimeout = TimeSpan.FromSeconds(20);
 
-    // Lets the answer reach the client before the daemon closes its sockets.
-    private static readonly TimeSpan s_answerDelay = TimeSpan.FromMilliseconds(500);
+    // Lets a client see the procedure's last step before the daemon closes its sockets.
+    private static readonly TimeSpan s_answerDelay = TimeSpan.FromSeconds(2);
 
     private volatile IReadOnlyList<string>? _together;
     private volatile bool _isDissolving;
     private volatile bool _isClean;
+
+    public bool HasBegun => _together is not null;
 
     /// <summary>Begins the shutdown. A repeated request does nothing, because a second shutdown signal would make the
     /// daemon exit at once.</summary>

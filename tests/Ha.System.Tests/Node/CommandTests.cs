@@ -30,7 +30,9 @@ public sealed class CommandTests : IAsyncLifetime
     [MemberData(nameof(Leaves))]
     public async Task Every_command_speaks_JSON_with_a_schema(string path)
     {
-        var (code, output, _) = await CommandLine.Run(_node, [.. path.Split(' '), .. ArgumentsOf(path), "--json"]);
+        // The test node drives no procedures.
+        string[] flags = path == "node patch" ? ["--json", "--dry-run"] : ["--json"];
+        var (code, output, _) = await CommandLine.Run(_node, [.. path.Split(' '), .. ArgumentsOf(path), .. flags]);
         Assert.Contains(code, KnownCodes());
         using var document = JsonDocument.Parse(output);
         Assert.Matches("^ha/[a-z]+/1$", document.RootElement.GetProperty("schema").GetString()!);
@@ -436,6 +438,7 @@ public sealed class CommandTests : IAsyncLifetime
                 "setting" => "lost-after",
                 "value" when path == "cluster set" => "8s",
                 "key" => ConditionCommandTests.Key,
+                "procedure" => "db-restart/db",
                 "record" => ConditionCommandTests.Record,
                 "value" when path == "records set" => "8",
                 "agent" => "ha:vip",

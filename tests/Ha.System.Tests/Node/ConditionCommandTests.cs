@@ -37,6 +37,7 @@ public sealed class ConditionCommandTests
         CibChange[] changes =
         [
             warning.Store(Configuration.Empty),
+            new Procedure("db-restart", "db", "", "restart").Store(Configuration.Empty),
             (warning with { Key = "resource-down/a", Severity = "critical" }).Store(Configuration.Empty),
             new Acknowledgment(Key).Store(""),
             new CibChange.SetProperty(Record, "7", ""),

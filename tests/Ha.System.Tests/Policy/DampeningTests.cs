@@ -1,5 +1,6 @@
 using System.Text;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -2,6 +2,7 @@ using System.Reflection;
 using Ha.Actors.Messaging;
 using Ha.Api;
 using Ha.Api.Health;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
@@ -64,6 +65,7 @@ public sealed class ConditionTests
         ["balancer-bypassed/lb/n2"] = new(Bypass, world => world.Configure("")) { More = Balancer },
         ["alert-undelivered/log/n3"] = Attribute(FailingAlerts.Attribute, "[\"log\"]"),
         ["record-unreadable/redis-record-db"] = Option("redis-record-db", "garbage"),
+        ["procedure-failed/cluster-stop"] = new(world => EndStop(world, "failed"), world => EndStop(world, "canceled")),
         ["node-outdated/n3"] = Commands("property ha-record-feature-level 3; transient n3 #ha-completes-restarts true", "transient n3 #ha-feature-level 3"),
     };
 
@@ -146,6 +148,9 @@ public sealed class ConditionTests
         world.Do("meta vip target-role Stopped; settle");
         Assert.Empty(OutcomeView.Failures(new CibChange.Cleanup(null, null, ""), world.Cib, world.Cib, world.Now));
     }
+
+    private static void EndStop(HealthWorld world, string state) =>
+        world.Apply(new Procedure("cluster-stop", "", "", "begin", State: state).Store(world.Cib.Configuration));
 
     private static string Decisions(StatusReply status) =>
         $"{status.State} {status.Transition} {PatchRules.WhyNotReady(status)} "

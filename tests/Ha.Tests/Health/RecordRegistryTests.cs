@@ -52,6 +52,9 @@ public sealed class RecordRegistryTests
         const string PowerOn =
             """{"target":"n2","devices":"a","executor":"n1","requestedAt":1,"dueAt":2,"hasOneSupply":true}""";
         const string Condition = """{"key":"k","code":"c","subject":"s","node":"n","severity":"info","since":1,"cause":"","text":"t","next":""}""";
+        const string Running = """{"kind":"k","resource":"r","node":"n","phase":"p","id":"1","state":"running","startedBy":"root","reason":"","""
+            + "\"startedAt\":1,\"changedAt\":2,\"timeoutSeconds\":3,\"isForced\":true,\"error\":\"\",\"code\":0,\"values\":{\"a-b\":\"c\"}}";
+        Assert.Equal(Running, Procedure.Parse(Running)!.Store(Configuration.Empty).Value);
         Assert.Equal(PowerOn, PendingPowerOn.Parse(PowerOn)!.Store().Value);
         Assert.Equal(Condition, ConditionRecord.Parse(Condition)!.Store(Configuration.Empty).Value);
         Assert.Equal(

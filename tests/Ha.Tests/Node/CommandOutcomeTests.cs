@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;

@@ -2,6 +2,7 @@ using Ha.Actors.Execution;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
@@ -165,8 +166,7 @@ public sealed class OutageAdviceTests
             "n2 rejects replication connections from n1",
             FeasibilityView.WhyUnachievable(rejected, new CibChange.RequestMove("db-clone", null, "", _world.Now), _world.Now),
             StringComparison.Ordinal);
-        Assert.Null(DatabaseCommands.Refusal(database, "n3", "reclone"));
-        Assert.StartsWith("db is not running on n3", DatabaseCommands.Refusal(database, "n3", "restart"), StringComparison.Ordinal);
+        Assert.Null(DatabaseReclone.Obstacle(database, "n3"));
     }
 
     [Fact]

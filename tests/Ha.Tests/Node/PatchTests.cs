@@ -1,6 +1,6 @@
 using Ha.Actors.Replication;
-using Ha.Api;
 using Ha.Api.Alerts;
+using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
@@ -24,18 +24,18 @@ public sealed class PatchTests
             """));
         _world.Do("join n1 n2 n3", "");
         _world.Apply(PatchRules.Drain("n2", isOn: true));
-        _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Rebooting, _world.Now + 600), ""));
+        _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Rebooting, _world.Now + 600) { Boot = "a/1" }, ""));
         _world.Do("settle", "");
     }
 
     [Fact]
     public void A_node_returns_only_after_its_reboot_and_releases_the_lock_only_when_the_cluster_is_ready()
     {
-        Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: false, isReady: true, _world.Now));
-        Assert.Null(PatchRules.Next(ViewOf("n3"), hasRebooted: true, isReady: true, _world.Now));
+        Assert.Null(Step("n2", "a/1"));
+        Assert.Null(Step("n3", "b/1"));
         Assert.Equal("the cluster is DEGRADED (node-patching/n2)", PatchRules.WhyNotReady(Status()));
 
-        while (PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now) is { } change)
+        while (Step("n2", "b/1") is { AfterSeconds: 0, Changes: [var change] })
         {
             _world.Apply(change);
         }
@@ -43,7 +43,7 @@ public sealed class PatchTests
         _world.Do("settle", "");
         Assert.Null(PatchRules.WhyNotReady(Status()));
         Assert.Equal(PatchPhase.Returning, PatchLock.Of(_world.Cib)?.Phase);
-        _world.Apply(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: true, _world.Now)!);
+        _world.Apply(Step("n2", "b/1")!.Changes[0]);
         Assert.Null(PatchLock.Of(_world.Cib));
     }
 
@@ -51,12 +51,12 @@ public sealed class PatchTests
     public void A_host_that_does_not_return_halts_the_round_and_raises_an_alert()
     {
         var before = _world.Cib.Status;
-        var change = PatchRules.Next(ViewOf("n1"), hasRebooted: true, isReady: false, _world.Now + 601)!;
+        var change = Step("n1", "b/1", later: 601)!.Changes[0];
         _world.Apply(change);
 
         Assert.Equal("patch-failed", Assert.Single(AlertChecks.Of(change, before, _world.Cib.Status)).Details["desc"]);
         Assert.Contains(Status().Attention, item => item.Text.Contains("did not return from its reboot", StringComparison.Ordinal));
-        Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: true, _world.Now + 602));
+        Assert.Null(Step("n2", "b/1", later: 602));
     }
 
     [Fact]
@@ -65,10 +65,10 @@ public sealed class PatchTests
         var running = new PatchLock("n2", PatchPhase.Running, _world.Now + 600) { Boot = "a/1" };
         _world.Apply(PatchLock.Replace(_world.Cib, running, ""));
         Assert.Equal(running, PatchLock.Of(_world.Cib));
-        Assert.Null(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now, "a/1"));
-        Assert.Null(PatchRules.Next(ViewOf("n3"), hasRebooted: true, isReady: false, _world.Now, "b/1"));
+        Assert.Null(Step("n2", "a/1"));
+        Assert.Null(Step("n3", "b/1"));
 
-        _world.Apply(PatchRules.Next(ViewOf("n2"), hasRebooted: true, isReady: false, _world.Now, "b/1")!);
+        _world.Apply(Step("n2", "b/1")!.Changes[0]);
         Assert.Equal("n2 was reset or rebooted before the command had finished", PatchLock.Of(_world.Cib)?.Error);
     }
 
@@ -106,6 +106,9 @@ public sealed class PatchTests
         _world.Apply(PatchLock.Replace(free, new PatchLock("n3", PatchPhase.Running, 1), ""));
         Assert.Equal("n1", PatchLock.Of(_world.Cib)?.Node);
     }
+
+    private ProcedureStep? Step(string node, string boot, int later = 0) => PatchRules.Next(
+        new(ViewOf(node), PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now + later, LocalFacts.None), boot);
 
     private ReplicaView ViewOf(string node) =>
         new(node, _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);

@@ -6,7 +6,6 @@ using Ha.Api.Views;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
-using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
@@ -112,13 +111,7 @@ internal static class ChangeRun
 
         if (reply.Outcome != "ok")
         {
-            return call.Fail(
-                reply.Outcome == "unknown" ? ExitCode.TimedOut
-                : change is CibChange.ConfirmOff ? ExitCode.Refused
-                : !state.Active ? state.Quorate ? ExitCode.NoCoordinator : ExitCode.NoQuorum
-                : reply.Text.Contains(CibChanges.RevisionMoved, StringComparison.Ordinal) ? ExitCode.RevisionMoved
-                : ExitCode.Failed,
-                reply.Text);
+            return call.Fail(ExitCodeOfFailure(state, change, reply), reply.Text);
         }
 
         if (file is not null)
@@ -127,12 +120,24 @@ internal static class ChangeRun
         }
 
         await WatchdogSuspension.Await(call, client, cib, change, cancel);
-        var shouldWait = mustWait
-            || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait));
         return await Report(
-            call, reply, shouldWait ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null,
-            idle => OutcomeView.Failures(change, cib, idle, now), cancel);
+            call, reply, WaitOf(call, parsed, flags, mustWait), idle => OutcomeView.Failures(change, cib, idle, now),
+            cancel);
     }
+
+    /// <summary>Returns how long a command waits until the cluster is idle, or null if it does not wait.</summary>
+    public static TimeSpan? WaitOf(Invocation call, ParseResult parsed, ChangeFlags flags, bool mustWait = false) =>
+        mustWait || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait))
+            ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null;
+
+    private static int ExitCodeOfFailure(CibReply state, CibChange change, ChangeReply reply) => change switch
+    {
+        _ when reply.Outcome == "unknown" => ExitCode.TimedOut,
+        CibChange.ConfirmOff => ExitCode.Refused,
+        _ when !state.Active => state.Quorate ? ExitCode.NoCoordinator : ExitCode.NoQuorum,
+        CibChange.SetConfiguration { ExpectedRevision: { } seen } when seen != reply.Revision => ExitCode.RevisionMoved,
+        _ => ExitCode.Failed,
+    };
 
     // Returns the exit code if the command ends here, with a refusal or a dry run; otherwise null.
     private static int? Guard(Invocation call, CibReply state, Cib cib, GuardedChange request, long now)
@@ -165,9 +170,9 @@ internal static class ChangeRun
         }
     }
 
-    // Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is printed at the
-    // end. In text mode, the commit is reported before the wait begins.
-    private static async Task<int> Report(
+    /// <summary>Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is
+    /// printed at the end. In text mode, the commit is reported before the wait begins.</summary>
+    public static async Task<int> Report(
         Invocation call, ChangeReply reply, TimeSpan? wait,
         Func<Cib, IReadOnlyList<FailedResourceReply>> failuresIn, CancellationToken cancel)
     {

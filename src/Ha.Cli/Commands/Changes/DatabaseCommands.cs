@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Procedures;
 using Ha.InformationBase.Model;
 using Ha.Resources.Database;
 
@@ -12,9 +13,9 @@ internal static class DatabaseCommands
 {
     public static void AddTo(RootCommand root) => root.Add(new Command("db", "Manage the servers of a PostgreSQL, MariaDB or Redis resource")
     {
-        Request(DatabaseNames.RecloneRequest, "Rebuild a replica from the primary. The replica's old data is kept in a separate directory"),
-        Request(DatabaseNames.PurgeRequest, "Delete the old data that was kept on a node when its replica was rebuilt"),
-        RollingRestart.Make(),
+        DatabaseProcedureCommands.Reclone(),
+        Purge(),
+        DatabaseProcedureCommands.Restart(),
         AcceptLoss("accept-loss", "Accept data loss: promote the available server with the most recent data, even if it lacks committed transactions", null),
         AcceptLoss(
             "adopt", "Promote the database server on a given node with the data that it has now, for example after you restored a backup on that node",
@@ -32,30 +33,14 @@ internal static class DatabaseCommands
         var (_, cib, error) = await client.ReadCib(cancel);
         return cib is null ? (null, call.Fail(error!))
             : DatabaseView.Find(cib, resource) is { } database ? (database, ExitCode.Ok)
-            : (null, call.Fail(
-                ExitCode.NoSuchObject,
-                NameLookup.UnknownResource(cib, resource) ?? $"{resource} does not use ha:postgresql, ha:mariadb or ha:redis. 'ha db' works only on resources with one of these agents."));
+            : (null, call.Fail(ExitCode.NoSuchObject, DatabaseView.NotFound(cib, resource)));
     }
 
-    /// <summary>Returns the reason why a node's agent cannot take a request now, or null if it can.</summary>
-    public static string? Refusal(DatabaseView database, string node, string request) =>
-        database.Cib.Status.Find(node) is not { IsMember: true } ? $"{node} is not online."
-        : request == DatabaseNames.PurgeRequest ? null
-        : MaintenanceRules.IsUnmanaged(database.Cib, database.Id, node) ? Paused(database, node)
-        : database.Primary is not { } primary ? $"{database.Id} has no primary to copy from. Refusing to rebuild the server on {node}, because it may have the most recent data. Run 'ha why {database.Id}' for details."
-        : primary == node ? $"{node} is the primary of {database.Id}, and this command works only on a replica. First promote another node by moving the database's clone with 'ha move {database.CloneId}'."
-        : database.Servers().Any(server => server.Node == node && server.Role == "replica") ? null
-        : request == DatabaseNames.RecloneRequest && database.HasFailedOn(node) ? null
-        : $"{database.Id} is not running on {node}, and has no recorded failure there. Only a running or failed replica can be rebuilt. Run 'ha why {database.Id}' to see what keeps it stopped.";
-
-    /// <summary>Returns the refusal for a node on which the agent changes nothing.</summary>
-    public static string Paused(DatabaseView database, string node) =>
-        $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster cannot restart or rebuild the database server on that node. End maintenance mode first.";
-
-    private static Command Request(string request, string description)
+    private static Command Purge()
     {
+        const string request = DatabaseNames.PurgeRequest;
         var (name, target, flags) = (Arguments.Name("resource", "The database resource"), Arguments.Name("node", "The node"), new ChangeFlags());
-        var command = new Command(request, description) { name, target };
+        var command = new Command(request, "Delete the old data that was kept on a node when its replica was rebuilt") { name, target };
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
         {
@@ -67,43 +52,21 @@ internal static class DatabaseCommands
             }
 
             var call = CommandRoot.InvocationOf(parsed);
-            if (NameLookup.UnknownNode(database.Cib, node) is null && Refusal(database, node, request) is { } refusal)
+            if (NameLookup.UnknownNode(database.Cib, node) is null
+                && database.Cib.Status.Find(node) is not { IsMember: true })
             {
-                return call.Fail(ExitCode.Refused, refusal);
+                return call.Fail(ExitCode.Refused, $"{node} is not online.");
             }
 
-            if (request == DatabaseNames.RecloneRequest && !parsed.GetValue(flags.Yes) && database.WaitsFor(node))
-            {
-                return call.Fail(
-                    ExitCode.Refused, $"The rebuild would block all commits on {database.Id} until it has finished, because the primary needs the synchronous replica on {node} to confirm them. "
-                        + "To rebuild the replica anyway, add --yes.");
-            }
-
-            var isPurge = request == DatabaseNames.PurgeRequest;
-            if (isPurge && database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
+            if (database.Published(node, DatabaseNames.Request) == DatabaseNames.RecloneRequest)
             {
                 call.Note($"A rebuild of the replica on {node} ('ha db reclone') is still pending, and will keep a copy of the replica's current data. "
                     + "This command deletes only the old copies that earlier rebuilds kept. To delete the new copy too, run 'ha db purge' again after the rebuild.");
             }
 
-            // A replica whose server does not start is banned from its node. The agent can re-clone it only after a
-            // cleanup has lifted the ban.
-            var cleansUp = request == DatabaseNames.RecloneRequest && database.HasFailedOn(node)
-                && !parsed.GetValue(flags.DryRun);
-            code = await ChangeRun.Submit(
-                parsed, flags, cancel, named: [database.CloneId], cib => NameLookup.UnknownNode(cib, node),
-                (reason, _) => new CibChange.SetAttribute(
-                    node, database.NameOf(isPurge ? request : DatabaseNames.Request), request, false, reason),
-                cleansUp ? call with { Out = TextWriter.Null, Interactive = false } : call);
-            if (!cleansUp || code is not (ExitCode.Ok or ExitCode.TimedOut or ExitCode.NotAchieved))
-            {
-                return code;
-            }
-
-            call.Note($"Requested a rebuild of the replica on {node} from the primary.");
             return await ChangeRun.Submit(
-                parsed, flags, cancel, named: null, _ => null,
-                (reason, _) => new CibChange.Cleanup(database.Id, node, reason));
+                parsed, flags, cancel, named: [database.CloneId], cib => NameLookup.UnknownNode(cib, node),
+                (reason, _) => new CibChange.SetAttribute(node, database.NameOf(request), request, false, reason));
         });
         return command;
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Ha.Actors.Fencing;
 using Ha.Api;
+using Ha.Cli.Commands.Procedures;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;

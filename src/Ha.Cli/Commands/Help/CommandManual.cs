@@ -115,6 +115,12 @@ internal static class CommandManual
             """,
             ("List the problems", "ha conditions list"),
             ("Accept that n3 is down until it returns", "ha conditions ack node-down/n3")),
+        new("procedures", Inspect, """
+            The cluster itself carries out 'ha cluster stop', 'ha cluster dissolve', 'ha cluster leave', 'ha node patch',
+            'ha db restart' and 'ha db reclone', so they continue if your connection or the coordinator is lost.
+            """,
+            ("Wait until a replica has been rebuilt", "ha procedures wait db-reclone/db/n2"),
+            ("Cancel a rolling restart", "ha procedures cancel db-restart/db")),
         new("records", Inspect, """
             Shows the internal state that the daemon and the built-in agents keep in the CIB.
             Change a record only if the status reports it as unreadable.

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;

@@ -6,6 +6,7 @@ import { list } from './words.js';
 import { canTry, code } from './command.js';
 import { done, lacks, plan } from './outcome.js';
 import { ClusterFile } from './file.js';
+import { ProcedureForm } from './procedures.js';
 
 // What can be asked for, whom it is about, and what it means.
 const acts = [
@@ -37,10 +38,11 @@ const form = h('form', { class: 'fields' },
   h('div', {}, h('label', { for: 'to' }, 'Target node'), to), h('div', {}, h('label', { for: 'reason' }, 'Reason'), reason),
   h('button', { type: 'submit' }, 'Preview'));
 const file = new ClusterFile();
+const procedures = new ProcedureForm();
 const screen = h('div', { class: 'screen' },
   h('h1', {}, 'Change the cluster'),
   h('p', { class: 'lead' }, 'Each change is previewed first. Nothing changes until you confirm it.'),
-  h('section', { 'aria-label': 'Action and preview' }, form, line, tried), file.element);
+  h('section', { 'aria-label': 'Action and preview' }, form, line, tried), file.element, procedures.element);
 
 let given = null;
 
@@ -53,10 +55,13 @@ export function open([command]) {
   if (!names.dataset.follows) {
     names.dataset.follows = 'yes';
     follow(arrange);
+    follow(latest => procedures.show(latest));
     file.open();
   }
   arrange();
-  if (command && canTry(command)) {
+  if (command?.startsWith('ha procedures cancel ')) {
+    procedures.preview(command.slice('ha procedures '.length));
+  } else if (command && canTry(command)) {
     take(command);
   }
   return screen;

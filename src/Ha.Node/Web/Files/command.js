@@ -4,7 +4,7 @@ import { h, icon } from './dom.js';
 import { why } from './why.js';
 
 // What the page can try and do by itself; the node says so again for each.
-const tried = /^ha (move|start|stop|restart|cleanup|pause|resume|balancer (drain|undrain)|node (drain|undrain|maintenance|fence|confirm-off))\b/;
+const tried = /^ha (move|start|stop|restart|cleanup|pause|resume|procedures cancel|balancer (drain|undrain)|node (drain|undrain|maintenance|fence|confirm-off))\b/;
 
 /** True for a command that the change screen takes. */
 export const canTry = command => tried.test(command) && !/\bNODE\b/.test(command);

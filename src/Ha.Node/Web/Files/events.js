@@ -116,11 +116,25 @@ function show() {
 // What was planned and then done is one thing for whoever reads it.
 const told = all => all.filter(item => item.kind !== 'plan' || !all.some(other => other.kind === 'op' && other.text.startsWith(`${item.text} `)));
 
+// A failing fence device repeats the same events until it works. Each is shown once, with its count.
+function withoutRetries(all) {
+  const first = new Map();
+  return all.flatMap(item => {
+    const isAttempt = item.kind === 'fence' && !item.code;
+    if (isAttempt && first.has(item.text)) {
+      const known = first.get(item.text);
+      known.cause = `(${++known.times} times, last at ${clock(item.at)})`;
+      return [];
+    }
+    return isAttempt ? first.set(item.text, { ...item, times: 1 }).get(item.text) : item;
+  });
+}
+
 function story(one, index) {
   const first = headline(one);
   const all = told(one.events);
   const length = (one.to - one.from) / 1000;
-  const lines = h('ol', { class: 'events' }, all.map(line));
+  const lines = h('ol', { class: 'events' }, withoutRetries(all).map(line));
   const when = [day(one.from), clock(one.from)].filter(Boolean).join(' ');
   return h('details', { class: 'happened', open: index === 0 || one.events.length === 1 },
     h('summary', { 'data-key': `story ${one.from}` }, icon(ofEvent(first)), h('time', { datetime: first.at }, when),

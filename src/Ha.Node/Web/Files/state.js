@@ -5,6 +5,7 @@ import { follow, heardAt } from './node.js';
 import { count, list, ofNode, verdicts } from './words.js';
 import { placeOf } from './command.js';
 import { problemCard, problemsOf } from './problems.js';
+import { showProcedures } from './procedures.js';
 import { Picture } from './picture.js';
 import { why } from './why.js';
 
@@ -16,13 +17,14 @@ const crowd = 8;
 
 const verdict = h('section', { class: 'verdict', 'aria-labelledby': 'verdict' });
 const attention = h('section', { 'aria-labelledby': 'attention' });
+const procedures = h('section', { 'aria-labelledby': 'procedures' });
 const databases = h('section', { 'aria-labelledby': 'databases' });
 const balancers = h('section', { 'aria-labelledby': 'balancers' });
 const nodes = h('ul', { class: 'nodes' });
 const picture = new Picture(name => why(name));
 const search = h('input', { type: 'search', id: 'search', placeholder: 'name, state or node', autocomplete: 'off', spellcheck: 'false' });
 const nodesTitle = h('h2', {}, 'Nodes');
-const screen = h('div', { class: 'screen' }, verdict, attention,
+const screen = h('div', { class: 'screen' }, verdict, attention, procedures,
   h('section', {}, nodesTitle, nodes),
   h('section', {},
     h('div', { class: 'bar' }, h('h2', {}, 'Resources'), h('label', { class: 'search' }, h('span', {}, 'Find'), search)),
@@ -50,6 +52,7 @@ function show(status) {
   shownAt = heardAt;
   showVerdict(status);
   showAttention(problemsOf(status));
+  showProcedures(procedures, status);
   nodesTitle.textContent = status.nodes.length > 0 ? 'Nodes' : 'No nodes';
   const isCrowd = status.nodes.length > crowd;
   nodes.classList.toggle('crowd', isCrowd);

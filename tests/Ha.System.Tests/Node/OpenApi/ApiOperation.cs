@@ -62,6 +62,9 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
             typeof(ChangeReply), typeof(PlanReply)) { Query = s_change },
         new("POST", "/v1/act", "act", "Run a command that changes the cluster, given as its words. Needs the command's role",
             typeof(ChangeReply), typeof(PlanReply)) { Body = "application/json" },
+        new("GET", "/v1/procedures", "listProcedures", "List the running and recent procedures", typeof(ProceduresReply)),
+        new("POST", "/v1/procedures", "requestProcedure", "Start, cancel or continue a procedure. Needs admin, except for a dry run",
+            typeof(ProcedureAnswer)) { Body = "application/json", Request = typeof(ProcedureRequest) },
         new("GET", "/v1/settled", "waitUntilSettled", "Wait until the cluster is idle, or respond with 408", typeof(CibReply))
         {
             Query = [new("index", "integer", "Also wait for the change whose reply had this index")],
@@ -79,6 +82,9 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
 
     /// <summary>The media type of the request's body; empty if it has none.</summary>
     public string Body { get; init; } = "";
+
+    /// <summary>The type of a JSON body.</summary>
+    public Type Request { get; init; } = typeof(string[]);
 }
 
 internal sealed record ApiParameter(string Name, string Type, string Description);

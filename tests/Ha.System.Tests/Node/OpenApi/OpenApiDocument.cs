@@ -67,7 +67,7 @@ internal sealed class OpenApiDocument
         };
         if (operation.Body.Length > 0)
         {
-            var schema = Schema(operation.Body == "text/plain" ? typeof(string) : typeof(string[]));
+            var schema = Schema(operation.Body == "text/plain" ? typeof(string) : operation.Request);
             result["requestBody"] = new JsonObject { ["required"] = true, ["content"] = Content(operation.Body, schema) };
         }
 
@@ -118,13 +118,16 @@ internal sealed class OpenApiDocument
             {
                 ["type"] = "object",
                 ["required"] = new JsonArray(
-                    [.. written.Where(one => !one.IsGetNullable).Select(one => JsonValue.Create(one.Name))]),
+                    [.. written.Where(IsRequired).Select(one => JsonValue.Create(one.Name))]),
                 ["properties"] = new JsonObject(written.Select(one => Pair(one.Name, Schema(one.PropertyType)))),
             };
         }
 
         return name;
     }
+
+    private static bool IsRequired(JsonPropertyInfo property) => !property.IsGetNullable
+        && !(property.DeclaringType == typeof(ProcedureRequest) && property.PropertyType == typeof(bool));
 
     private static JsonObject Content(string mediaType, JsonObject schema) =>
         new() { [mediaType] = new JsonObject { ["schema"] = schema } };

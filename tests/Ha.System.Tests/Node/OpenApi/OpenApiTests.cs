@@ -82,6 +82,13 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("act", "", """["stop", "a", "--dry-run"]""", 200)]
     [InlineData("act", "", """["stop", "a", "--yes"]""", 200)]
     [InlineData("act", "", """["stop", "nothing"]""", 404)]
+    [InlineData("requestProcedure", "", """{"action": "start", "key": "cluster-stop", "dryRun": true}""", 200)]
+    [InlineData("requestProcedure", "", """{"action": "start", "key": "node-patch/n1"}""", 200)]
+    [InlineData("requestProcedure", "", """{"action": "start", "key": "cluster-stop"}""", 409)]
+    [InlineData("requestProcedure", "", """{"action": "start", "key": "node-patch/n1", "dry-run": true}""", 400)]
+    [InlineData("requestProcedure", "", """{"action": "start", "key": "db-restart/a"}""", 404)]
+    [InlineData("requestProcedure", "", """{"action": "cancel", "key": "cluster-stop"}""", 409)]
+    [InlineData("requestProcedure", "", "null", 400)]
     [InlineData("rollBack", "?dryRun=true", "", 200)]
     public async Task The_reply_to_a_change_matches_its_schema(string id, string query, string body, int expected) =>
         await AssertMatches(ApiOperation.All.Single(one => one.Id == id), query, body, expected);

@@ -1,9 +1,8 @@
 using System.Reflection;
 using Ha.Actors.Replication;
-using Ha.Api.Records;
 using Ha.InformationBase.Model;
 
-namespace Ha.Api;
+namespace Ha.Api.Records;
 
 /// <summary>Tracks which ha version each node runs. After joining, a node publishes its version in a transient node
 /// attribute, which older releases store like any other attribute.</summary>

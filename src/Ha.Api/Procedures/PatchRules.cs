@@ -1,18 +1,20 @@
-using Ha.Actors.Replication;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 
-namespace Ha.Api;
+namespace Ha.Api.Procedures;
 
-/// <summary>The decisions of <c>ha node patch</c>, as pure functions.</summary>
-/// <remarks>The command takes the lock, drains the node and runs the administrator's command. The daemon does the rest,
-/// because a reboot ends the command. The coordinator enforces the deadline, because the host may never
-/// return.</remarks>
+/// <summary>The checks of <see cref="NodePatch"/>, and the steps that follow from the <see cref="PatchLock"/>.</summary>
+/// <remarks>The patched node's daemon returns it to service. The coordinator enforces the deadline, because the host
+/// may never return.</remarks>
 internal static class PatchRules
 {
     // Under load, a replica that keeps up can show this much lag.
     private const int MaxLagSeconds = 1;
+
+    // A service that fails right after its start must not let the next node begin.
+    private const int HealthySeconds = 5;
 
     /// <summary>Returns why the cluster cannot spare a node now, or null if it can.</summary>
     /// <param name="status">The status.</param>
@@ -62,46 +64,40 @@ internal static class PatchRules
     public static CibChange Drain(string node, bool isOn) =>
         new CibChange.SetAttribute(node, "standby", isOn ? "on" : null, IsPermanent: true, "ha node patch");
 
-    /// <summary>Returns the daemon's next change, or null if there is none.</summary>
-    /// <param name="view">This node's state.</param>
-    /// <param name="hasRebooted">True if the host has booted since the command requested a reboot.</param>
-    /// <param name="isReady">True if <see cref="WhyNotReady"/> has found nothing for several seconds.</param>
-    /// <param name="now">The Unix time.</param>
-    /// <param name="boot">The name of this host's current boot; empty if it is not known.</param>
-    public static CibChange? Next(ReplicaView view, bool hasRebooted, bool isReady, long now, string boot = "")
+    /// <summary>Returns this daemon's next step, or null if there is none.</summary>
+    /// <param name="input">This node's state.</param>
+    /// <param name="boot">The name of this host's current boot.</param>
+    public static ProcedureStep? Next(HealthInput input, string boot)
     {
-        if (!view.IsActive || PatchLock.Of(view.Cib) is not { Phase: not PatchPhase.Failed } held)
+        var (view, cib) = (input.View, input.Cib);
+        if (!view.IsActive || PatchLock.Of(cib) is not { Phase: not PatchPhase.Failed } held)
         {
             return null;
         }
 
-        if (view.IsCoordinator && now > held.Deadline)
+        if (view.IsCoordinator && input.Now > held.Deadline)
         {
-            return held.Fail(view.Cib, held.Phase switch
+            return new(null, held.Fail(cib, held.Phase switch
             {
                 PatchPhase.Running => $"{held.Node} was not drained (put in standby) and patched within the time limit of 'ha node patch' (--within)",
                 PatchPhase.Rebooting => $"{held.Node} did not return from its reboot within the time limit of 'ha node patch' (--within)",
                 _ => "the cluster did not become healthy within the time limit of 'ha node patch' (--within)",
-            });
+            }));
         }
 
-        var isDrained = view.Cib.Configuration.Nodes.Any(node => node.Name == held.Node
+        var isDrained = cib.Configuration.Nodes.Any(node => node.Name == held.Node
             && node.Attributes.Any(set => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
                 && set.Values.Any(pair => pair.Name == "standby")));
         return held.Node != view.Self ? null : held.Phase switch
         {
-            PatchPhase.Running when boot.Length > 0 && held.Boot.Length > 0 && held.Boot != boot =>
-                held.Fail(view.Cib, $"{held.Node} was reset or rebooted before the command had finished"),
-            PatchPhase.Rebooting when hasRebooted =>
-                PatchLock.Replace(view.Cib, held with { Phase = PatchPhase.Returning }, "has rebooted during 'ha node patch'"),
-            PatchPhase.Returning when isDrained => Drain(held.Node, isOn: false),
-            PatchPhase.Returning when isReady => PatchLock.Replace(view.Cib, null, "has been patched"),
+            PatchPhase.Running when held.Boot.Length > 0 && held.Boot != boot =>
+                new(null, held.Fail(cib, $"{held.Node} was reset or rebooted before the command had finished")),
+            PatchPhase.Rebooting when held.Boot != boot =>
+                new(null, PatchLock.Replace(cib, held with { Phase = PatchPhase.Returning }, "has rebooted during 'ha node patch'")),
+            PatchPhase.Returning when isDrained => new(null, Drain(held.Node, isOn: false)),
+            PatchPhase.Returning when WhyNotReady(StatusView.Of(input)) is null =>
+                new(null, PatchLock.Replace(cib, null, "has been patched")) { AfterSeconds = HealthySeconds },
             _ => null,
         };
     }
-
-    /// <summary>Returns the file that exists between the request for a reboot and the reboot. It is beside the API
-    /// socket, in /run.</summary>
-    public static string RebootMarkerOf(string socket) =>
-        Path.Combine(Path.GetDirectoryName(socket) ?? "/run/ha", "reboot-pending");
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
-namespace Ha.Api;
+namespace Ha.Api.Procedures;
 
 /// <summary>The step that the holder of the <see cref="PatchLock"/> is in. The names are a stored format.</summary>
 internal enum PatchPhase

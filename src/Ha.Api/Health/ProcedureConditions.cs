@@ -1,0 +1,16 @@
+using Ha.Api.Procedures;
+using Ha.InformationBase.Records;
+
+namespace Ha.Api.Health;
+
+/// <summary>Procedures that have failed. Their client may be gone, so that nobody has seen the error.</summary>
+internal static class ProcedureConditions
+{
+    public static readonly ConditionKind Failed = new("procedure-failed", Severity.Warning);
+
+    // A patch has conditions of its own.
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+        from one in Procedure.AllOf(input.Cib.Configuration)
+        where one.State == ProcedureStates.Failed && one.Kind != NodePatch.Kind.Name
+        select Failed.Of(one.Key, one.Error, $"ha procedures cancel {one.Key}  (clears this warning)");
+}

@@ -1,0 +1,181 @@
+using Ha.Actors.Execution;
+using Ha.Actors.Membership;
+using Ha.Api.Health;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using static Ha.Api.Procedures.ProcedureDecision;
+
+namespace Ha.Api.Procedures;
+
+/// <summary>The procedure of <c>ha cluster stop</c> and <c>ha cluster dissolve</c>.</summary>
+/// <remarks>
+/// <para>First stop-all-resources stops every resource where it is, in the configured order. Then every node is marked
+/// as shutting down, which keeps the resources stopped, and the option is removed again. A daemon's restart clears the
+/// mark, so the cluster starts normally. Only then do the daemons exit, through their usual clean shutdown.</para>
+/// <para>The record names the daemons that it applies to. If the power fails during the stop, the cluster therefore
+/// does not stop itself again when the hosts return.</para>
+/// </remarks>
+internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKind(name)
+{
+    public const string Begin = "begin", StopResources = "stop-resources", MarkNodes = "mark-nodes";
+    public const string StopDaemons = "stop-daemons";
+
+    private const string Nodes = "nodes", Daemons = "daemons", IsMixed = "mixed";
+    private const int ExitTimeoutSeconds = 120;
+
+    public static ClusterStop Stop { get; } = new("cluster-stop", isDissolving: false);
+
+    public static ClusterStop Dissolve { get; } = new("cluster-dissolve", isDissolving: true);
+
+    /// <summary>Returns the stop or dissolution that is in progress, or null.</summary>
+    public static Procedure? Running(Cib cib) => Procedure.AllOf(cib.Configuration)
+        .FirstOrDefault(one => one.IsActive && ProcedureRules.KindOf(one.Kind) is ClusterStop);
+
+    public override ProcedureDecision Start(HealthInput input, Procedure wanted)
+    {
+        var cib = input.Cib;
+        if (Obstacle(cib) is { Length: > 0 } obstacle)
+        {
+            return Refuse(obstacle);
+        }
+
+        var resources = ShutdownRules.Active(cib) is [_, ..] active ? $"all resources ({string.Join(", ", active)}), and then stop " : "";
+        var files = isDissolving ? " Each host then disables ha.service and moves its cluster key, node list and state to a backup directory." : "";
+        var effect = $"This will stop {resources}the ha daemon on {string.Join(", ", Present(cib))}.{files}";
+        return new(WithDaemons(cib, wanted) with { Phase = Begin }, effect) { NeedsYes = true };
+    }
+
+    public override ProcedureStep? Next(HealthInput input, Procedure procedure)
+    {
+        var cib = input.Cib;
+        if (Remaining(cib, procedure).Count == 0)
+        {
+            return procedure.Phase == StopDaemons ? Finish(procedure) : Abort(procedure);
+        }
+
+        return procedure.Phase switch
+        {
+            Begin when IsAllStopped(cib) => Enter(procedure, StopResources),
+            Begin => Enter(procedure, StopResources, SetOption(ShutdownRules.ClusterStopValue, procedure)),
+            StopResources => AwaitResources(input, procedure),
+            MarkNodes => Mark(input, procedure),
+            _ => AwaitDaemons(input, procedure),
+        };
+    }
+
+    public override ProcedureStep? NextHere(HealthInput input, Procedure procedure, OwnHost host) =>
+        procedure.Phase == StopDaemons && procedure.Value(IsMixed).Length == 0
+        && procedure.Words(Daemons).Any(daemon => daemon.StartsWith(host.Incarnation, StringComparison.Ordinal))
+            ? Stopping(procedure, [input.View.Self]) : null;
+
+    public override IEnumerable<CibChange> Undo(Cib cib, Procedure procedure)
+    {
+        var marked = procedure.Phase is MarkNodes or StopDaemons ? Remaining(cib, procedure) : [];
+        return [.. marked.Select(node => SetMark(node, null)), .. RemoveOption(cib, procedure)];
+    }
+
+    public override bool CanCancel(Procedure procedure) => procedure.Phase != StopDaemons;
+
+    public override Procedure? Unrecorded(Cib cib) =>
+        !isDissolving && ShutdownRules.IsClusterStopping(cib) && Running(cib) is null
+            ? WithDaemons(cib, new Procedure(Name, "", "", MarkNodes)) : null;
+
+    public override string Describe(Procedure procedure) => procedure switch
+    {
+        { State: ProcedureStates.Done } => "The cluster was stopped.",
+        { Phase: StopDaemons } => $"All resources are stopped. Stopping ha on {string.Join(", ", procedure.Words(Nodes))}.",
+        _ => "Stopping all resources.",
+    };
+
+    public override string DescribeCancel(Procedure procedure) => "The cluster starts the resources again.";
+
+    private string Obstacle(Cib cib)
+    {
+        var refusal = ShutdownRules.StopRefusal(cib, Present(cib));
+        if (!isDissolving || refusal.Length > 0)
+        {
+            return refusal;
+        }
+
+        if (MemberList.Of(cib.Configuration) is not { } list)
+        {
+            return "A cluster that uses corosync cannot be dissolved by ha. Stop it with 'ha cluster stop' instead.";
+        }
+
+        // A host that missed the dissolution would keep the cluster's key and log.
+        return list.Members.Select(member => member.Name).Except(Present(cib)).FirstOrDefault() is { } absent
+            ? $"{absent} is offline, and every node must be online to dissolve the cluster. Start ha there, or run 'ha node remove {absent}' first."
+            : "";
+    }
+
+    // A node that fails meanwhile is fenced as usual, and the stop continues without it.
+    private ProcedureStep? AwaitResources(HealthInput input, Procedure procedure)
+    {
+        var cib = input.Cib;
+        if (!IsAllStopped(cib))
+        {
+            return Abort(procedure);
+        }
+
+        var active = ShutdownRules.Active(cib);
+        if (IsOverdue(input, procedure))
+        {
+            var cause = active.Count > 0 ? $"These resources did not stop in time: {string.Join(", ", active)}." : Obstacle(cib);
+            return Abort(procedure, ExitCode.TimedOut, $"The cluster stop timed out and was undone, so the resources start again. {cause}".Trim());
+        }
+
+        return active.Count == 0 && input.IsSettled && Obstacle(cib).Length == 0
+            ? Enter(WithDaemons(cib, procedure), MarkNodes) : null;
+    }
+
+    private ProcedureStep Mark(HealthInput input, Procedure procedure)
+    {
+        var (cib, marked) = (input.Cib, Remaining(input.Cib, procedure));
+        if (marked.Count < Present(cib).Count || Obstacle(cib).Length > 0)
+        {
+            CibChange[] option = IsAllStopped(cib) ? [] : [SetOption(ShutdownRules.ClusterStopValue, procedure)];
+            return Enter(procedure, StopResources, [.. option, .. marked.Select(node => SetMark(node, null))]);
+        }
+
+        var older = marked.Where(node => !ProcedureRules.CanDrive(cib, node));
+        return Enter(
+            WithDaemons(cib, procedure).With(IsMixed, older), StopDaemons,
+            [.. marked.Select(node => SetMark(node, $"{input.Now}")), .. RemoveOption(cib, procedure)]);
+    }
+
+    // The daemon of an older release does not stop by itself. The driver then asks all daemons, or none if it cannot
+    // reach them all, because the last ones need quorum for their clean shutdown.
+    private ProcedureStep? AwaitDaemons(HealthInput input, Procedure procedure)
+    {
+        var remaining = Remaining(input.Cib, procedure);
+        if (input.Now - procedure.ChangedAt > ExitTimeoutSeconds)
+        {
+            return Fail(procedure, ExitCode.TimedOut, $"All resources are stopped, but ha has not stopped on {string.Join(", ", remaining)}. Check 'journalctl -u ha' there.");
+        }
+
+        return procedure.Value(IsMixed).Length > 0 ? Stopping(procedure, remaining) : null;
+    }
+
+    private ProcedureStep Stopping(Procedure procedure, List<string> nodes) =>
+        new(Next: null) { Stop = new DaemonStop(nodes, procedure.Words(Nodes), isDissolving) };
+
+    private static Procedure WithDaemons(Cib cib, Procedure procedure) =>
+        procedure.With(Nodes, Present(cib)).With(Daemons, Present(cib).Select(node => DaemonOf(cib, node)));
+
+    // The nodes that still run a daemon that the record names.
+    private static List<string> Remaining(Cib cib, Procedure procedure) =>
+        [.. Present(cib).Where(node => procedure.Words(Daemons).Contains(DaemonOf(cib, node)))];
+
+    private static bool IsAllStopped(Cib cib) =>
+        BooleanText.IsTrue(cib.Configuration.Property(ShutdownRules.StopAllOption));
+
+    // An option that the administrator has set stays.
+    private static CibChange[] RemoveOption(Cib cib, Procedure procedure) =>
+        ShutdownRules.IsClusterStopping(cib) ? [SetOption(null, procedure)] : [];
+
+    private static CibChange.SetProperty SetOption(string? value, Procedure procedure) =>
+        new(ShutdownRules.StopAllOption, value, procedure.Key);
+
+    private static CibChange.SetAttribute SetMark(string node, string? value) =>
+        new(node, LeaveMachine.Attribute, value, IsPermanent: false, "");
+}

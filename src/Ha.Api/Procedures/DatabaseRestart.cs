@@ -1,0 +1,174 @@
+using Ha.Api.Health;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Resources.Database;
+using static Ha.Api.Procedures.ProcedureDecision;
+
+namespace Ha.Api.Procedures;
+
+/// <summary>The procedure of <c>ha db restart</c>: restarts the replicas one at a time, switches over, and restarts the
+/// old primary. Each step waits until the database is healthy again, so a failure leaves it running.</summary>
+internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", DatabaseNames.RestartRequest, Resource)
+{
+    public const string Prepare = "prepare", Restart = "restart", Switchover = "switchover";
+
+    // All servers, and those that are still to be restarted. The first primary is the last of both.
+    private const string Servers = "servers", Queue = "queue";
+    private const string Primary = "primary", Pending = "pending";
+
+    // Longer than a replica's monitor interval, because its last result may be out of date.
+    private const int StableSeconds = 2;
+    private const int SwitchoverPatienceSeconds = 30;
+
+    public static DatabaseRestart Kind { get; } = new();
+
+    public override ProcedureDecision Start(HealthInput input, Procedure wanted)
+    {
+        var database = DatabaseView.Find(input.Cib, wanted.Resource)!;
+        var replicas = database.Servers().Where(server => server.Role == "replica").Select(server => server.Node).ToList();
+        if ((WhyBusy(database) ?? Obstacle(database, replicas)) is { } obstacle)
+        {
+            return Refuse(obstacle);
+        }
+
+        var primary = database.Primary!;
+        string[] servers = [.. replicas, primary];
+        return new(
+            wanted.With(Servers, servers).With(Queue, servers).With(Primary, primary) with { Phase = Prepare },
+            $"This restarts {database.Id} on one replica at a time ({string.Join(", ", replicas)}), then switches over to a replica and restarts the old primary {primary}.")
+        {
+            Warning = replicas is not [var only] ? ""
+                : $"{only} is the only replica. By default, commits block while the database restarts on {only}, and again while it restarts on {primary}. "
+                + "They continue only if you have set the resource parameter when_alone = go-on.",
+        };
+    }
+
+    public override string Describe(Procedure procedure)
+    {
+        var (node, all) = (ServerOf(procedure), procedure.Words(Servers));
+        if (procedure.State != ProcedureStates.Done)
+        {
+            return node == procedure.Value(Primary) ? $"Switching {procedure.Resource} over from {node} to a replica."
+                : $"Restarting {procedure.Resource} on {node} ({Array.IndexOf(all, node) + 1} of {all.Length}).";
+        }
+
+        return procedure.Words(Pending) is not [_, ..] pending ? "The rolling restart is complete."
+            : $"All servers were restarted, but 'ha status' still shows a pending restart on {string.Join(", ", pending)}. This can happen after you lower max_connections or a similar limit, "
+                + "because a PostgreSQL standby needs at least its primary's value. To lower such a limit, follow the steps in /usr/share/doc/ha/docs/postgresql.md.";
+    }
+
+    public override string DescribeCancel(Procedure procedure) =>
+        "A restart or switchover that has begun is completed, and no further server is restarted.";
+
+    protected override string ServerOf(Procedure procedure) => procedure.Words(Queue).FirstOrDefault("");
+
+    protected override ProcedureStep? Next(HealthInput input, Procedure procedure, DatabaseView database)
+    {
+        var (node, expected) = (ServerOf(procedure), procedure.Value(Primary));
+        if (IsOverdue(input, procedure))
+        {
+            var what = node == expected ? "the switchover" : $"the restart on {node}";
+            return Stop(procedure, ExitCode.TimedOut, $"{what} did not complete within {procedure.TimeoutSeconds} s");
+        }
+
+        if (node == expected)
+        {
+            return SwitchOver(input, procedure, database);
+        }
+
+        // The remaining steps were planned for the earlier roles, and the cause of the failover is unknown.
+        if (database.Primary is { } successor && successor != expected)
+        {
+            return Stop(procedure, ExitCode.NotAchieved, $"its primary moved from {expected} to {successor} during the restart on {node}");
+        }
+
+        if (database.HasFailedOn(node, OperationName.Start)
+            && !database.Servers().Any(server => server.Node == node && server.Role == "replica"))
+        {
+            return Stop(procedure, ExitCode.NotAchieved, $"the server on {node} does not start");
+        }
+
+        if (!IsReady(database, procedure.Words(Servers)))
+        {
+            return null;
+        }
+
+        return procedure.Phase == Prepare || IsRequestLost(procedure, input.Cib)
+            ? MakeRequest(procedure, database, Restart)
+            : NextServer(procedure, database) with { AfterSeconds = StableSeconds };
+    }
+
+    private static ProcedureStep NextServer(Procedure procedure, DatabaseView database)
+    {
+        var pending = database.Servers().Where(server => server.RestartPending.Length > 0).Select(one => one.Node);
+        return procedure.Words(Queue) is [_, .. { Length: > 0 } rest]
+            ? Enter(procedure.With(Queue, rest), Prepare) : Finish(procedure.With(Pending, pending));
+    }
+
+    // Resources that follow the primary, such as its virtual IP, move with it.
+    private static ProcedureStep? SwitchOver(HealthInput input, Procedure procedure, DatabaseView database)
+    {
+        if (!IsReady(database, procedure.Words(Servers))
+            || input.Cib.Status.Moves.Any(one => one.ResourceId == database.CloneId))
+        {
+            return null;
+        }
+
+        if (database.Primary != procedure.Value(Primary))
+        {
+            return Enter(procedure.With(Primary, database.Primary!), Prepare) with { AfterSeconds = StableSeconds };
+        }
+
+        if (procedure.Phase == Switchover)
+        {
+            return Stop(procedure, ExitCode.NotAchieved, "the switchover left the primary where it was")
+                with { AfterSeconds = SwitchoverPatienceSeconds };
+        }
+
+        var move = new CibChange.RequestMove(database.CloneId, null, procedure.Key, input.Now);
+        return !procedure.IsForced && FeasibilityView.WhyUnachievable(input.Cib, move, input.Now) is { } why
+            ? Stop(procedure, ExitCode.CannotBeReached, $"a switchover is not possible ({why.TrimEnd('.')})")
+                with { AfterSeconds = SwitchoverPatienceSeconds }
+            : Enter(procedure, Switchover, move);
+    }
+
+    private static ProcedureStep Stop(Procedure procedure, int code, string cause) => Abort(
+        procedure, code,
+        $"The rolling restart of {procedure.Resource} was stopped, because {cause}. Run 'ha why {procedure.Resource}' for details, then repeat 'ha db restart'.");
+
+    private static string? Obstacle(DatabaseView database, List<string> replicas)
+    {
+        var details = $"Run 'ha why {database.Id}' for details.";
+        var running = database.Servers().Where(server => server.Role != "stopped").Select(server => server.Node).ToList();
+        if (running.Select(node => WhyPaused(database, node)).OfType<string>().FirstOrDefault() is { } paused)
+        {
+            return paused;
+        }
+
+        if (replicas.Count == 0 || !IsReady(database, running))
+        {
+            return $"A rolling restart requires a primary and at least one replica, and all replicas must be replicating. {details}";
+        }
+
+        if (database.Cib.Status.Nodes.Select(node => node.Name).Except(running)
+            .FirstOrDefault(node => database.HasFailedOn(node)) is { } failed)
+        {
+            return $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair the failed server first. {details}";
+        }
+
+        return replicas.Exists(node => database.WhyNotPromotable(node) is null) ? null
+            : $"A rolling restart needs a switchover, but {string.Join(", and ", replicas.Select(database.WhyNotPromotable))}. Nothing was restarted. {details}";
+    }
+
+    // Every server counts, because restarting one replica while another is away could block commits.
+    private static bool IsReady(DatabaseView database, IEnumerable<string> servers)
+    {
+        bool HasWarning(string node) => database.Published(node, DatabaseNames.RestartPending) is null
+            && AgentNotes.Of(database.Cib).Any(note => note.ResourceId == database.Id && note.Node == node);
+
+        return database.Primary is { } primary && servers.Except([primary]).All(node => Replicates(database, node)
+            && database.Published(node, DatabaseNames.Request) is null && !HasWarning(node)
+            && WhyPaused(database, node) is null);
+    }
+}

@@ -1,0 +1,18 @@
+using Ha.Api.Replies;
+
+namespace Ha.Cli.Text;
+
+/// <summary>Formats the table of procedures in <c>ha procedures list</c> and <c>ha status</c>.</summary>
+internal static class ProcedureText
+{
+    public static string Of(ProceduresReply reply) =>
+        (reply.Quorate ? "" : "This node has no quorum, so the list may be out of date.\n")
+        + (reply.Procedures.Count == 0 ? "No procedure is running or has ended recently.\n" : Table(reply.Procedures));
+
+    public static string Table(IEnumerable<ProcedureReply> procedures) =>
+        Row("PROCEDURES", "state", "since UTC", "user", "step") + string.Concat(
+            procedures.Select(one => Row($"  {one.Key}", one.State, one.Since?[11..19], one.StartedBy, one.Text)));
+
+    private static string Row(string key, string state, string? since, string user, string text) =>
+        $"{key,-22}  {state,-9}  {since,-9}  {user,-8}  {text}\n";
+}

@@ -1,0 +1,120 @@
+// Long operations: their progress on the status screen, and the form that starts or cancels one.
+
+import { fill, h, icon } from './dom.js';
+import { ask } from './node.js';
+import { done, lacks } from './outcome.js';
+
+/** @typedef {{ key: string, state: string, text: string, startedBy: string }} Procedure */
+/** @typedef {{ resource: string, node: string, role: string }} Server */
+/** @typedef {{ procedures?: Procedure[], databases?: Server[], nodes: { name: string }[], conditions: { code: string, subject: string }[] }} Status */
+/** @typedef {{ text: string, warning: string, needsYes: boolean, change: object }} Answer */
+
+/** @param {string} key */
+const cancelOf = (key) => `#change/${encodeURIComponent(`ha procedures cancel ${key}`)}`;
+
+/**
+ * @param {HTMLElement} section
+ * @param {Status} status
+ */
+export function showProcedures(section, status) {
+  const all = status.procedures ?? [];
+  section.hidden = all.length === 0;
+  const items = all.map(({ key, text }) => {
+    const link = { href: cancelOf(key), 'data-key': `cancel ${key}`, 'aria-label': `Cancel ${key}` };
+    return h('li', {}, h('b', {}, `${key}: `), text, ' ', h('a', link, 'Cancel'));
+  });
+  fill(section, h('h2', { id: 'procedures' }, 'In progress'), h('ul', {}, items));
+}
+
+/**
+ * Returns each request that may apply now, as its action and key with a label. The daemon decides.
+ * @param {Status} status
+ * @returns {string[][]}
+ */
+function choicesOf(status) {
+  const databases = [...new Set((status.databases ?? []).map((server) => server.resource))];
+  const nodes = status.nodes.map((node) => node.name);
+  const failed = status.conditions.filter((one) => one.code === 'procedure-failed').map((one) => one.subject);
+  return [
+    ...[...(status.procedures ?? []).map((one) => one.key), ...failed].map((key) => [`cancel ${key}`, `Cancel ${key}`]),
+    ...databases.flatMap((id) => [
+      [`start db-restart/${id}`, `Restart the servers of ${id} one at a time`],
+      ...nodes.map((node) => [`start db-reclone/${id}/${node}`, `Rebuild the replica of ${id} on ${node}`]),
+    ]),
+    ['start cluster-stop', 'Stop the whole cluster'],
+    ...nodes.map((node) => [`start cluster-leave/${node}`, `Remove ${node} from the cluster`]),
+  ];
+}
+
+export class ProcedureForm {
+  #choice = /** @type {HTMLSelectElement} */ (h('select', { id: 'procedure', required: true }));
+  #result = h('div', { 'aria-live': 'polite' });
+  #shown = '';
+
+  constructor() {
+    const field = h('div', {}, h('label', { for: 'procedure' }, 'Procedure'), this.#choice);
+    const form = h('form', { class: 'fields' }, field, h('button', { type: 'submit' }, 'Show the effect'));
+    form.addEventListener('submit', (/** @type {Event} */ event) => {
+      event.preventDefault();
+      this.preview(this.#choice.value);
+    });
+    this.#choice.addEventListener('change', () => fill(this.#result));
+    this.element = h('section', {}, h('h2', {}, 'Long operations'), form, this.#result);
+  }
+
+  /** @param {Status} status */
+  show(status) {
+    const choices = [['', 'Choose ...'], ...choicesOf(status)];
+    if (this.#shown !== String(choices)) {
+      this.#shown = String(choices);
+      const chosen = this.#choice.value;
+      this.#choice.replaceChildren(...choices.map(([value, label]) => h('option', { value }, label)));
+      this.#choice.value = chosen;
+    }
+  }
+
+  /** @param {string} choice */
+  async preview(choice) {
+    const [action, key] = choice.split(' ');
+    this.#choice.value = choice;
+    const answer = await this.#send({ action, key, dryRun: true });
+    if (!answer) {
+      return;
+    }
+    const sure = /** @type {HTMLInputElement} */ (h('input', { type: 'checkbox' }));
+    const label = `${action === 'cancel' ? 'Cancel' : 'Start'} ${key}`;
+    const button = /** @type {HTMLButtonElement} */ (h('button', { type: 'button', class: 'main' }, label));
+    button.disabled = answer.needsYes;
+    sure.addEventListener('change', () => {
+      button.disabled = !sure.checked;
+    });
+    button.addEventListener('click', async () => {
+      button.disabled = true;
+      const sent = await this.#send({ action, key, yes: sure.checked });
+      if (sent) {
+        fill(this.#result, done(sent.change));
+      }
+    });
+    const consent = answer.needsYes && h('label', {}, sure, ' I accept these effects');
+    fill(
+      this.#result,
+      h('p', {}, answer.text),
+      answer.warning && h('p', { class: 'well warn' }, icon('alert'), answer.warning),
+      lacks('admin') ?? h('p', { class: 'do' }, consent, button),
+    );
+    this.#result.scrollIntoView({ block: 'nearest' });
+  }
+
+  /**
+   * @param {object} request
+   * @returns {Promise<Answer | null>} Null after an error has been shown.
+   */
+  async #send(request) {
+    try {
+      return await ask('/v1/procedures', { method: 'POST', body: JSON.stringify(request) });
+    } catch (error) {
+      fill(this.#result, h('p', { class: 'well bad' }, icon('cross'), /** @type {Error} */ (error).message));
+      return null;
+    }
+  }
+}

@@ -1,0 +1,216 @@
+using Ha.Api;
+using Ha.Api.Health;
+using Ha.Api.Procedures;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Fakes;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>Each procedure finishes, or fails visibly and can be canceled, whatever is lost in whichever phase. Only a
+/// patch has a client after its request.</summary>
+public sealed class ProcedureTests
+{
+    private const string Stop = "cluster-stop", Leave = "cluster-leave/n3", Patch = "node-patch/n3";
+    private const string Restart = "db-restart/db", Reclone = "db-reclone/db/n3";
+
+    private static readonly Dictionary<string, string> s_phases = new()
+    {
+        [Stop] = "begin stop-resources mark-nodes stop-daemons",
+        [Leave] = "queued stop-daemon remove",
+        [Patch] = "queued drain update probe check-reboot reboot return",
+        [Restart] = "prepare restart switchover",
+        [Reclone] = "prepare copy catch-up",
+    };
+
+    public static IEnumerable<object[]> Interruptions =>
+        from procedure in s_phases
+        from phase in procedure.Value.Split(' ')
+        from loss in (string[])["driver's daemon", "driver's host", "n3's daemon", "quorum", "all hosts", "cancel", "client"]
+        where loss != "client" || procedure.Key == Patch
+        select new object[] { procedure.Key, phase, loss };
+
+    [Theory, MemberData(nameof(Interruptions))]
+    public void A_procedure_survives(string key, string phase, string loss)
+    {
+        using var world = Started(key);
+        var (scene, cluster) = (world.Scene, world.Cluster);
+        scene.Until(() => world.Find(key)?.Phase == phase);
+        Lose(world, key, loss);
+
+        // The administrator starts whatever has stopped, except a node that has left.
+        scene.Stays(() => true, seconds: 90);
+        cluster.Hosts.Where(host => world.Cib.Revision == 0 || world.Cib.Configuration.Nodes.Any(one => one.Name == host.Name))
+            .ToList().ForEach(host => cluster.Boot(host.Name));
+        scene.Until(() => world.Find(key) is { IsActive: false } && cluster["n2"].View is { IsActive: true }, 700);
+
+        var end = world.Find(key)!;
+        Assert.True(end.State == "done" || loss != "driver's daemon", end.Error);
+        if (end.State == "done")
+        {
+            AssertEffect(world, key);
+        }
+        else if (end is { State: "failed" } && (key != Patch || end.Phase != NodePatch.Queued))
+        {
+            scene.Stays(() => true, seconds: 10);
+            Assert.Contains(Conditions.Of(world.InputOf("n2")), one => one.Kind.Code is "procedure-failed" or "patch-failed");
+            world.Send("n2", "cancel", key);
+            scene.Until(() => world.Find(key)?.State == "canceled");
+        }
+
+        scene.Until(() => world.IsServing && PatchLock.Of(world.Cib) is null);
+        scene.Stays(() => cluster["n1"].Daemon is not null && cluster["n2"].Daemon is not null, seconds: 20);
+    }
+
+    [Theory]
+    [InlineData(Leave), InlineData(Patch), InlineData(Restart), InlineData(Reclone)]
+    public void Another_node_drives_if_the_coordinator_is_older(string key)
+    {
+        using var world = Started(key, older: "n1");
+        Assert.Equal((true, "n2"), (world.Cluster["n1"].View!.IsCoordinator, world.Driver));
+        List<string> phases = [];
+        world.Scene.Until(() =>
+        {
+            phases.AddRange(world.Find(key) is { } one && !phases.Contains(one.Phase) ? [one.Phase] : []);
+            return world.Find(key)?.State == "done";
+        });
+        Assert.Equal(s_phases[key], string.Join(' ', phases));
+        AssertEffect(world, key);
+    }
+
+    [Theory, InlineData(""), InlineData("n1")]
+    public void A_stop_moves_nothing_and_fences_nobody(string older)
+    {
+        using var world = Started(Stop, older);
+        world.Scene.Stays(() => world.Scene.Where("web") is "n3" or "", seconds: 30);
+        Assert.All(world.Cluster.Hosts, host => Assert.True(host.Daemon is null && host.Truth.Running.Count == 0));
+        world.Cluster.Boot("n1");
+        world.Cluster.Boot("n2");
+        world.Scene.Until(() => world.IsServing && world.Find(Stop)?.State == "done");
+        Assert.Empty(world.Cib.Status.Fencing);
+    }
+
+    [Fact]
+    public void A_stop_that_times_out_is_undone()
+    {
+        using var world = new ProcedureScene();
+        world.Cluster["n3"].AgentFaults = new AgentFaults { StopDelay = TimeSpan.FromSeconds(15) };
+        world.Send("n1", "start", Stop, timeout: 5);
+        world.Scene.Until(() => world.Find(Stop) is { State: "failed", Code: ExitCode.TimedOut });
+        world.Scene.Until(() => !world.IsServing);
+        world.Scene.Until(() => world.IsServing);
+    }
+
+    [Theory, InlineData("n2"), InlineData("n1")]
+    public void A_failover_ends_a_rolling_restart(string restarting)
+    {
+        using var world = Started(Restart);
+        world.Scene.Until(() => DatabaseView.Find(world.Cib, "db")!.Published(restarting, "request") is not null);
+        var (served, target) = (world.Served.Count, DatabaseView.Find(world.Cib, "db")!.Primary == "n3" ? "n2" : "n3");
+        world.Scene.Commit(new CibChange.RequestMove("dbs", target, "", world.Scene.Now));
+        world.Scene.Until(() => world.Find(Restart) is { State: "failed", Code: ExitCode.NotAchieved });
+        world.Scene.Stays(() => world.Served.Count == served, seconds: 20);
+    }
+
+    [Fact]
+    public void A_rebuild_that_the_agent_gives_up_has_failed()
+    {
+        using var world = Started(Reclone);
+        world.AgentsGiveUp = true;
+        world.Scene.Until(() => world.Find(Reclone) is { IsActive: false });
+        Assert.Equal("failed", world.Find(Reclone)!.State);
+    }
+
+    [Fact]
+    public void Two_nodes_that_leave_together_take_turns()
+    {
+        using var world = Started(Leave);
+        world.Send("n2", "start", "cluster-leave/n2");
+        world.Scene.Until(() => world.Cib.Configuration.Nodes.Count == 1 && world.Scene.Where("web") == "n1");
+        Assert.Empty(world.Cib.Status.Fencing);
+    }
+
+    [Theory]
+    [InlineData(Restart, Reclone), InlineData(Reclone, Restart), InlineData(Stop, Restart), InlineData(Patch, Patch)]
+    public void A_conflicting_request_is_refused(string first, string second)
+    {
+        using var world = Started(first);
+        world.Scene.Until(() => ProcedureRules.Of(world.Cluster["n3"].View!.Cib).Count > 0);
+        Assert.True(world.Send("n3", "start", second) is { Procedure: null, Code: ExitCode.Refused });
+    }
+
+    private static ProcedureScene Started(string key, string older = "")
+    {
+        var world = new ProcedureScene(older);
+        world.Scene.Commit(new CibChange.RequestMove("dbs", "n1", "", world.Scene.Now));
+        world.Scene.Stays(() => true, seconds: 5);
+        var decision = world.Send("n3", "start", key, timeout: 300);
+        Assert.True(decision.Procedure is not null, decision.Text);
+        RunPatchClient(world, world.Cluster["n3"].Truth.Boots);
+        return world;
+    }
+
+    private static void RunPatchClient(ProcedureScene world, int boot)
+    {
+        var (cluster, host) = (world.Cluster, world.Cluster["n3"]);
+        if (host.Truth.Boots != boot || cluster.Procedures!.Clients.Count == 0)
+        {
+            return;
+        }
+
+        var seen = host.View is { IsActive: true } ? world.Find(Patch) : null;
+        if (seen is { State: "running", Phase: NodePatch.Reboot })
+        {
+            cluster.Leave("n3", keepsResources: false, away: TimeSpan.Zero);
+            return;
+        }
+
+        if (seen is { State: "running", Phase: NodePatch.Update })
+        {
+            Assert.Empty(host.Truth.Running);
+            world.Served.Add("update n3");
+            world.Send("n3", "continue", Patch);
+        }
+
+        cluster.Scheduler.After(TimeSpan.FromSeconds(2), () => RunPatchClient(world, boot));
+    }
+
+    private static void Lose(ProcedureScene world, string key, string loss)
+    {
+        var cluster = world.Cluster;
+        world.Scene.Until(() => cluster.Hosts.Any(host => host.View is { } view && ProcedureRules.IsDriver(view)));
+        List<string> hosts = loss switch
+        {
+            "driver's daemon" or "driver's host" => [world.Driver],
+            "n3's daemon" => ["n3"],
+            "quorum" => ["n1", "n2"],
+            "all hosts" => ["n1", "n2", "n3"],
+            _ => [],
+        };
+        var isDaemon = loss.EndsWith("daemon", StringComparison.Ordinal);
+        hosts.RemoveAll(name => cluster[name].Daemon is null);
+        hosts.ForEach(isDaemon ? cluster.KillDaemon : cluster.PowerOff);
+        cluster.Scheduler.After(TimeSpan.FromSeconds(isDaemon ? 1 : 60), () => hosts.ForEach(cluster.Boot));
+        if (loss == "client")
+        {
+            cluster.Procedures!.Clients.Clear();
+        }
+        else if (loss == "cancel")
+        {
+            var latest = cluster.Hosts.MaxBy(host => host.View?.CommitIndex)!;
+            var isTooLate = world.Find(key)!.Phase is "stop-daemons" or "stop-daemon" or "remove";
+            Assert.Equal(isTooLate, world.Send(latest.Name, "cancel", key).Procedure is null);
+        }
+    }
+
+    private static void AssertEffect(ProcedureScene world, string key)
+    {
+        var served = string.Join(", ", world.Served.Distinct());
+        Assert.Equal(
+            key switch { Restart => "restart n2, restart n3, restart n1", Reclone => "reclone n3", Patch => "update n3", _ => "" },
+            served);
+        Assert.Equal(key == Leave ? 2 : 3, MemberList.Of(world.Cib.Configuration)!.Members.Count);
+        Assert.True(key != Stop || world.Cluster.Hosts.All(host => host.Incarnation > 1));
+        Assert.True(key != Patch || StatusView.Of(world.InputOf("n2")).Nodes.All(node => node.State != "drained"));
+    }
+}
