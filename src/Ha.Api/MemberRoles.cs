@@ -1,3 +1,4 @@
+using Ha.Api.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
@@ -13,13 +14,14 @@ internal static class MemberRoles
 
     private const string Role = "target-role";
 
-    /// <summary>Returns the changes that must precede a change of a group's or clone's target-role, or of its
-    /// members.</summary>
+    /// <summary>Returns the changes that must precede a change of a group's or clone's target-role, or a new
+    /// configuration.</summary>
     public static IEnumerable<CibChange> Before(Cib cib, CibChange change)
     {
         if (change is CibChange.SetConfiguration file)
         {
-            return Renames.LostStops(cib.Configuration, file.Configuration);
+            return DatabaseRecords.Copies(cib, file.Configuration)
+                .Concat(Renames.LostStops(cib.Configuration, file.Configuration));
         }
 
         if (change is not CibChange.SetMeta { Name: Role, Value: "Stopped" or "Started" or null } set)

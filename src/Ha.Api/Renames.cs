@@ -1,3 +1,4 @@
+using Ha.Api.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
@@ -73,6 +74,11 @@ internal static class Renames
             MaintenanceRules.IsUnmanaged(cib, id, "") && !MaintenanceRules.IsUnmanaged(after, id, "")))
         {
             yield return $"{id} is unmanaged or in maintenance mode, but the cluster will still stop it immediately, because this change removes it from the configuration.";
+        }
+
+        foreach (var warning in DatabaseRecords.Warnings(cib, set.Configuration))
+        {
+            yield return warning;
         }
 
         foreach (var (old, added) in ChangedPairs(cib, after))

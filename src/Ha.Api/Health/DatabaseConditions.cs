@@ -1,5 +1,6 @@
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Api.Health;
 
@@ -8,6 +9,7 @@ internal static class DatabaseConditions
 {
     public static readonly ConditionKind RoleUnknown = new("database-role-unknown", Severity.Warning);
     public static readonly ConditionKind Asynchronous = new("database-asynchronous", Severity.Info) { IsChosen = true };
+    public static readonly ConditionKind FailureLimit = new("database-failure-limit", Severity.Info) { IsChosen = true };
 
     public static IEnumerable<Condition> Of(HealthInput input) => DatabaseView.All(input.Cib).SelectMany(Of);
 
@@ -21,6 +23,13 @@ internal static class DatabaseConditions
             yield return RoleUnknown.Of(
                 id, $"{id} on {server.Node}: the agent has not yet reported whether the database server is a primary or a replica",
                 $"ha why {id}").CausedBy(ResourceConditions.KeysOf(id)) with { Part = server.Node };
+        }
+
+        if (DatabaseFileChecks.FiniteThreshold(database.Cib.Configuration, id) is { Value: var threshold })
+        {
+            yield return FailureLimit.Of(
+                id, $"{id} has migration-threshold = {threshold}, so refused promotions can stop a healthy replica and block commits.",
+                $"Set meta.migration-threshold = INFINITY for {id}.");
         }
 
         if (database.Parameter("synchronous") == "off" && database.Parameter("max_loss") is { } limit)

@@ -39,6 +39,8 @@ internal static class ResourceConditions
         var services = input.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
             .Where(one => one is Primitive { IsFencingDevice: false }).Select(one => one.Id).ToHashSet();
         var causes = new Lazy<ResourceCauseKeys>(() => new ResourceCauseKeys(input));
+        var failures = new Lazy<ILookup<string, string>>(
+            () => FailCounts.Of(input.Cib).ToLookup(one => one.Resource, one => one.Node));
         foreach (var planned in input.Plan.Resources)
         {
             var (id, resource) = (planned.Id, HealthRules.WithLocalResults(input.View, planned, input.Local));
@@ -51,6 +53,8 @@ internal static class ResourceConditions
             var change = HasProblem(planned) ? WhyAnswer.PlannedChange(planned) : null;
             var state = string.Join(" and ", new[] { isDown ? "is down" : null, change }.OfType<string>());
             var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
+            var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
+            state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
             yield return (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}")
                 .CausedBy(causes.Value.Of(planned));
         }

@@ -18,12 +18,6 @@ internal static class RecordRegistry
     private const string Permanent = "permanent";
     private const string WhileRunning = "until the node's daemon restarts";
 
-    private static readonly string[] s_databaseOptions =
-    [
-        DatabaseNames.Stopped, DatabaseNames.Unchecked, DatabaseNames.Origin, DatabaseNames.LossyEra,
-        DatabaseNames.Outdated, DatabaseNames.Databases, "events",
-    ];
-
     private static readonly string[] s_databaseAttributes =
     [
         "position", "question", "note", "takeover", DatabaseNames.Primary, DatabaseNames.Lag, DatabaseNames.RejectedBy,
@@ -143,7 +137,6 @@ internal static class RecordRegistry
         where kind is not null && pair.Value is { Length: > 0 }
         select new StoredRecord(kind, node, pair.Name, pair.Value!);
 
-    // A removed database keeps its options, because a rollback of the configuration needs them.
     private static IEnumerable<RecordKind> OfDatabase(string type)
     {
         var owner = $"the agent ha:{type}";
@@ -156,7 +149,7 @@ internal static class RecordRegistry
                 IsReadable = text => SyncRecord.TryParse(text, out _),
             },
             Option($"{type}-{DatabaseNames.AcceptLoss}*", owner, Permanent) with { IsWritable = true },
-            .. s_databaseOptions.Select(word => Option(PatternOf(word), owner, Permanent)),
+            .. DatabaseRecords.Words.Select(word => Option(PatternOf(word), owner, Permanent)),
             .. Attributes(owner, s_databaseAttributes.Concat(own).Select(PatternOf)),
         ];
     }

@@ -67,6 +67,9 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
 
     public bool Changed { get; set; }
 
+    /// <summary>The other node on which the same command was last run for this secret, if any.</summary>
+    public string? LastChangedOn { get; set; }
+
     public IReadOnlyList<string>? Words { get; set; }
 
     public byte[]? Data { get; set; }

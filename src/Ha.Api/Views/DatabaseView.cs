@@ -103,8 +103,11 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     ];
 
     /// <summary>Returns a parameter of the resource, or null if it is not set.</summary>
-    public string? Parameter(string name) => Cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
-        .Where(one => one.Id == Id).Select(one => Cib.Configuration.WithTemplate(one).Parameters.FindFirst(name)?.Value)
+    public string? Parameter(string name) => Parameters.FindFirst(name)?.Value;
+
+    /// <summary>The parameters of the resource and its template.</summary>
+    public ValueList<AttributeSet> Parameters => Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
+        .OfType<Primitive>().Where(one => one.Id == Id).Select(one => Cib.Configuration.WithTemplate(one).Parameters)
         .FirstOrDefault();
 
     private bool ContinuesAlone => Parameter("when_alone") == "go-on";

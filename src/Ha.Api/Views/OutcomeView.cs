@@ -77,11 +77,29 @@ internal static class OutcomeView
                    ?? (failed.Contains(resource.Id) && (AllowsStarts(change) || !EarlierPlacesOf(resource).IsEmpty)
                        ? ProblemOfRunning(resource) : null)
                where problem is not null
+               let setback = change is CibChange.RequestMove ? FailureDuringMove(resource, before, after) : null
                let reason = ReasonOf(resource, change, after, now)
+               orderby setback is null
                select new FailedResourceReply(
-                   resource.Id, resource.Code, $"{resource.Id} {problem}{(reason.Length > 0 ? $" ({reason})" : "")}"),
+                   resource.Id, resource.Code, setback ?? $"{resource.Id} {problem}{(reason.Length > 0 ? $" ({reason})" : "")}"),
             .. InterruptionView.Of(before, after),
         ];
+    }
+
+    // After such a failure the resource is back on its old node, where the plan finds nothing wrong with it.
+    private static string? FailureDuringMove(ResourcePlan resource, Cib before, Cib after)
+    {
+        var node = FailCounts.Of(after).Except(FailCounts.Of(before))
+            .FirstOrDefault(one => one.Resource == resource.Id && !resource.ActiveOn.Contains(one.Node)).Node;
+        if (node is null || resource.ActiveOn.IsEmpty)
+        {
+            return null;
+        }
+
+        var reason = after.Status.Find(node)?.HistoryOf(resource.Id)?.Entries
+            .LastOrDefault(entry => entry.ExitReason.Length > 0)?.ExitReason;
+        return $"{resource.Id} failed on {node}{(reason is null ? "" : $" ({reason})")} and runs on {CauseText.Join(resource.ActiveOn)} after an interruption. "
+            + $"Repair {node}, then run 'ha cleanup {resource.Id}'";
     }
 
     // The coordinator drops a restart that it cannot carry out, so the idle cluster no longer shows the obstacle.

@@ -19,6 +19,32 @@ public static class ConfigurationDiff
         return lines.OrderBy(line => line.Path, StringComparer.Ordinal).Select(line => line.Line).ToValueList();
     }
 
+    /// <summary>Also returns the default operations that change although their resource does not, as after an upgrade
+    /// of ha or of an agent. Both configurations must have been completed from the agents' metadata.</summary>
+    public static ValueList<string> WithDefaults(Configuration before, Configuration after)
+    {
+        static IEnumerable<Primitive> All(Configuration one) =>
+            one.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>();
+
+        static string DefaultsOf(Primitive primitive) => string.Join(", ", primitive.Operations
+            .Where(DefaultMonitors.IsDefault)
+            .Select(one => one.Name + (one.Interval > TimeSpan.Zero ? $" every {HoconUnits.Show(one.Interval)}" : "")
+                + (one.Attributes.GetValueOrDefault("timeout") is { } timeout ? $" timeout {timeout}" : ""))
+            .DefaultIfEmpty("built in"));
+
+        var lines = Of(before, after);
+        var edited = lines.Select(line => string.Join('.', line.Split(' ')[1].Split('.').Take(2))).ToHashSet();
+        return
+        [
+            .. lines,
+            .. from old in All(before)
+               join next in All(after) on old.Id equals next.Id
+               let path = $"{(next.IsFencingDevice ? "fencing" : "resources")}.{HoconWriter.Key(next.Id)}"
+               where !edited.Contains(path) && DefaultsOf(old) != DefaultsOf(next)
+               select $"~ {$"{path}.op (defaults)",-PathColumns} {DefaultsOf(old)} → {DefaultsOf(next)}",
+        ];
+    }
+
     private static void Compare(
         List<(string Path, string Line)> lines, string path, HoconObject before, HoconObject after)
     {

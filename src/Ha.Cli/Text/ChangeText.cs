@@ -20,7 +20,7 @@ internal static class ChangeText
     private static string Sentence(Configuration before, CibChange change, long revision) => change switch
     {
         CibChange.SetConfiguration set =>
-            $"Applied revision {revision}: {Counts(ConfigurationDiff.Of(before, set.Configuration))}.",
+            $"Applied revision {revision}: {Counts(ConfigurationDiff.WithDefaults(before, set.Configuration))}.",
         CibChange.RequestMove { ResourceId: var id } move =>
             move.ToNode is null ? $"Moving {id} to another node." : $"Moving {id} to {move.ToNode}.",
         CibChange.SetMeta set => Of(set),

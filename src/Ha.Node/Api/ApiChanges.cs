@@ -270,7 +270,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
         var why = WitnessRules.FencingRefusal(view.Cib, change)
             ?? WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? await WhyUnsupported(change, applied.Cib, cancel)
-            ?? ChangeGuard.WhyCleanupMustWait(view.Cib, change, now());
+            ?? ChangeGuard.WhyCleanupMustWait(view.Cib, change, now()) ?? DatabaseRecords.Refusal(view.Cib, change);
         if (why is not null)
         {
             return new ChangeOutcome.Fail(why);

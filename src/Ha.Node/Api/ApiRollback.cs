@@ -78,7 +78,7 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
         var role = ApiServer.RoleOf(context, node.View.Cib.Configuration);
         return
         [
-            .. ConfigurationDiff.Of(
+            .. ConfigurationDiff.WithDefaults(
                 EncodedCibCache.For(role, before).Configuration, EncodedCibCache.For(role, after).Configuration),
         ];
     }

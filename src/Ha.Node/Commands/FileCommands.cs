@@ -193,7 +193,7 @@ internal static class FileCommands
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");
             code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel, file: path);
             return code == ExitCode.Ok && parsed.GetValue(flags.DryRun) && parsed.GetValue(exitCode)
-                && !ConfigurationDiff.Of(cib.Configuration, configuration).IsEmpty ? ExitCode.Differs : code;
+                && !ConfigurationDiff.WithDefaults(cib.Configuration, configuration).IsEmpty ? ExitCode.Differs : code;
         });
         return command;
     }

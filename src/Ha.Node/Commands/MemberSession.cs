@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ha.Actors.Membership;
 using Ha.Api;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine;
@@ -120,7 +121,8 @@ internal sealed class MemberSession(
 
             if (IsDryRun)
             {
-                return ExitCode.Ok;
+                return FeatureLevels.Refusal(change, Cib, CibChanges.Apply(Cib, change).Cib) is { } unsupported
+                    ? Call.Fail(ExitCode.Failed, unsupported) : ExitCode.Ok;
             }
 
             var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, Cancel);

@@ -16,11 +16,22 @@ internal static class SecretText
         string Nodes(string state) =>
             string.Join(", ", answers.Where(answer => answer.State == state).Select(answer => answer.Node));
 
+        if (request.Value is null && !own.Changed)
+        {
+            yield return $"The secret '{name}' is already gone, because '{command}' on {own.LastChangedOn} removed it from all nodes.";
+            yield break;
+        }
+
         var isLocal = own.State == HostAnswer.KeptLocal;
         var where = isLocal ? "this node only" : Nodes(HostAnswer.Ok);
         yield return !own.Changed ? $"The secret '{name}' already has this value on {(isLocal ? "this node" : where)}, so it was not stored again there."
             : request.Value is null ? $"{(request.IsDryRun ? "Would remove" : "Removed")} the secret '{name}' from {where}."
             : $"{(request.IsDryRun ? "Would store" : "Stored")} the secret '{name}' on {where}.";
+        if (own is { Changed: true, LastChangedOn: { } origin } && request.Value is not null)
+        {
+            yield return $"Warning: This replaces a different value that was set on {origin}. If each node needs its own value, run '{command} --local' on each.";
+        }
+
         if (!hasDaemon && !request.IsLocal)
         {
             yield return "The other nodes are unchanged, because this node's ha daemon is stopped or is an older version. "

@@ -122,11 +122,14 @@ internal sealed class SecretSharing(
                     + "Reuse a name that you no longer need, or add --local to store the secret on this node only.")];
         }
 
+        // A script for a release without shared secrets repeats its command on each host.
+        var other = before?.Origin != settings.Name && (before?.Value is null) == (request.Value is null)
+            ? before?.Origin : null;
         if (!isChanged || request.IsDryRun)
         {
             return
             [
-                new HostAnswer(settings.Name, HostAnswer.Ok) { Changed = isChanged },
+                new HostAnswer(settings.Name, HostAnswer.Ok) { Changed = isChanged, LastChangedOn = other },
                 .. seen.Select(answer => new HostAnswer(
                     answer.Node, isReplacing && answer.State == HostAnswer.KeptLocal ? HostAnswer.Ok : answer.State,
                     answer.Text)),
@@ -140,7 +143,7 @@ internal sealed class SecretSharing(
         Wake();
         var missing = seen.Where(answer => answer.State is HostAnswer.Unreachable or HostAnswer.Unsupported).ToList();
         var sent = await Exchange(nodes.Except(missing.Select(answer => answer.Node)), name, cancel);
-        return [AnswerOf(name, isChanged: true), .. sent, .. missing];
+        return [AnswerOf(name, isChanged: true) with { LastChangedOn = other }, .. sent, .. missing];
     }
 
     /// <summary>Sets or removes a node's own value. The answer has the state

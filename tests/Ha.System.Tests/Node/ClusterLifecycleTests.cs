@@ -69,7 +69,9 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
     public async Task A_cluster_is_readdressed_left_dissolved_and_restored()
     {
         await _cluster.SetSecret("n1", "not-in-the-log", "other");
+        await _cluster.Ok("n1", "node drain n2");
         await _cluster.Ok("n1", $"backup {_cluster.Root}/backup.tar");
+        await _cluster.Ok("n1", "node undrain n2");
         await _cluster.Ok("n2", "node set-address n3=127.0.0.33");
         Eventually.True(() => File.ReadAllText($"{_cluster.Root}/n3/etc/nodes.conf").Contains("127.0.0.33", StringComparison.Ordinal));
         await _cluster.WaitForVoters("n3", 3);
@@ -95,6 +97,7 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
         await _cluster.Ok("n1", "resume --wait 2m");
         Assert.Equal(("start n1 first", "first"), (_cluster.Operations[^1], _cluster.Secret("n3", "db")));
 
+        Assert.Equal("online", (string?)(await _cluster.Ok("n1", "status"))["nodes"]![1]!["state"]);
         await _cluster.Ok("n1", "cluster stop --yes");
         _cluster.Start("n1");
         _cluster.Start("n2");

@@ -56,6 +56,7 @@ public sealed class ConditionTests
         ["agent-warning/vip/n3"] = Attribute("vip-note-vip", "no BGP session"),
         ["database-role-unknown/db/n1"] = new(StartDatabase, world => world.Do("meta dbs target-role Stopped; settle")),
         ["database-asynchronous/db"] = File(Database + "resources.db.params { synchronous = \"off\", max_loss = 1000 }"),
+        ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
         ["node-not-listed/n3"] = Option(MemberList.Option, Members(2)),
         ["balancer-down/lb/n2"] = Report(state: "failing"),

@@ -221,6 +221,28 @@ public sealed class CommandOutcomeTests
             "app is blocked", Ha.Actors.Membership.ShutdownRules.StopRefusal(_world.Cib, ["n1", "n2"]), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_failed_move_first_names_the_resource_that_failed()
+    {
+        Start("");
+        var (before, move) = (_world.Cib, new CibChange.RequestMove("web", "n2", "", _world.Now));
+        _world.Apply(move);
+        Do("answer start app on n2 rc 1", "settle");
+        _world.Apply(new CibChange.EndMove("web", ""));
+        Do("settle");
+        Assert.Matches(
+            "^app failed on n2.* runs on n1 .*'ha cleanup app'", OutcomeView.Failures(move, before, _world.Cib, _world.Now)[0].Text);
+    }
+
+    [Fact]
+    public void A_preview_shows_changed_default_operations()
+    {
+        Start("resources.app.agent = \"systemd:app\"");
+        var (old, completed) = (_world.Cib.Configuration, DefaultMonitors.AddTo(_world.Cib.Configuration, _ => null));
+        Assert.Contains(ConfigurationDiff.WithDefaults(old, completed), line => line.Contains("stop timeout 100s", StringComparison.Ordinal));
+        Assert.Empty(ConfigurationDiff.WithDefaults(completed, completed));
+    }
+
     private void Start(string more)
     {
         Assert.Equal("ok", _world.Do("cluster", Base + more));

@@ -95,7 +95,11 @@ internal static class ImportedValues
         else if (definition is null && pair.Name == MemberList.Option)
         {
             // The cluster maintains this option itself.
-            return;
+            foreach (var witness in (MemberList.Parse(pair.Value)?.Members ?? []).Where(member => member.IsWitness))
+            {
+                notes.Add("HA4106", pair.Origin,
+                    $"{witness.Name} is a witness, which a file does not import. In a new cluster, add it with 'ha node add --witness'");
+            }
         }
         else if (definition is null)
         {

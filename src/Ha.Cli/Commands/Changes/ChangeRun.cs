@@ -8,6 +8,7 @@ using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Cli.Commands.Changes;
 
@@ -187,10 +188,14 @@ internal static class ChangeRun
         if (idle is not null && failuresIn(idle) is [var first, ..] failures)
         {
             reply = reply with { Failed = failures };
+
+            // Resources that only followed a failed one are left out of the text.
+            var shown = failures.Where(one => one == first || one.Cause != Cause.None
+                || FailCounts.Of(idle).All(count => count.Resource != first.Resource));
             error = new ErrorReply
             {
                 Code = ExitCode.NotAchieved,
-                Text = $"The change was accepted, but {string.Join("; ", failures.Select(one => one.Text.TrimEnd('.')))}. Run 'ha why {first.Resource}' for details.",
+                Text = $"The change was accepted, but {string.Join("; ", shown.Select(one => one.Text.TrimEnd('.')))}. Run 'ha why {first.Resource}' for details.",
             };
         }
 

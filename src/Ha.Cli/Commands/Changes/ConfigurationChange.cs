@@ -25,7 +25,7 @@ internal sealed record ConfigurationChange(PlanReply Plan, IReadOnlyList<string>
         return new ConfigurationChange(
             preview.Reply with
             {
-                Changes = [.. ConfigurationDiff.Of(cib.Configuration, set.Configuration)],
+                Changes = [.. ConfigurationDiff.WithDefaults(cib.Configuration, set.Configuration)],
                 // Deleting the operation history of a removed resource has no effect that a user could notice.
                 Actions = [.. preview.Reply.Actions.Where(one => !one.StartsWith("lrm_delete ", StringComparison.Ordinal))],
                 Revision = IsUnchanged(cib, set) ? cib.Revision : preview.Reply.Revision,

@@ -80,7 +80,7 @@ internal static class HistoryCommands
             return code;
         }
 
-        var lines = ConfigurationDiff.Of(old.Configuration, next.Configuration);
+        var lines = ConfigurationDiff.WithDefaults(old.Configuration, next.Configuration);
         call.Print(
             new PlanReply
             {

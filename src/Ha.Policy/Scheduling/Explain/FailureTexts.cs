@@ -25,7 +25,14 @@ internal static class FailureTexts
 
     /// <summary>Describes the failure, including the agent's exit reason.</summary>
     public static string Describe(HistoryEntry entry) => $"its {entry.Operation} operation"
-        + (entry.Status == OperationStatus.Timeout ? " timed out" : $" failed with exit code {entry.ExitCode}")
+        + entry switch
+        {
+            { Status: OperationStatus.Timeout } => " timed out",
+
+            // Readers take OCF's code 7 for the exit status of their program.
+            { ExitCode: OcfExit.NotRunning } => " found it not running",
+            _ => $" failed with exit code {entry.ExitCode}",
+        }
         + ExitReasonSuffix(entry);
 
     /// <summary>Describes why a resource counts as failed although none of its operations failed on its node.</summary>

@@ -37,10 +37,7 @@ public static class DatabaseFileChecks
                 "define the resource in the clones section, with meta { promotable = true }", diagnostics);
         }
 
-        var threshold = primitive.Meta.FindFirst(Threshold) ?? clone?.Meta.FindFirst(Threshold)
-            ?? configuration.ResourceDefaults.FindFirst(Threshold);
-        if (threshold is { } limit && int.TryParse(limit.Value, CultureInfo.InvariantCulture, out var count)
-            && count is > 0 and < 1_000_000)
+        if (FiniteThreshold(configuration, primitive.Id) is { Value: var count } limit)
         {
             Warn(
                 "HA2119", limit.Origin,
@@ -48,6 +45,18 @@ public static class DatabaseFileChecks
                 + $"With migration-threshold = {count}, these failures can stop a healthy replica. Commits on the primary can then block while they wait for a replica",
                 $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
+    }
+
+    /// <summary>Returns the migration-threshold that applies to a database, unless it sets no limit.</summary>
+    public static NameValue? FiniteThreshold(Configuration configuration, string id)
+    {
+        var threshold = configuration.Resources.SelectMany(ResourceTree.Of)
+            .Where(one => ResourceTree.Of(one).Any(part => part.Id == id)).Reverse()
+            .Select(one => (one is Primitive primitive ? configuration.WithTemplate(primitive) : one).Meta)
+            .Append(configuration.ResourceDefaults).Select(sets => sets.FindFirst(Threshold))
+            .FirstOrDefault(pair => pair is not null);
+        return int.TryParse(threshold?.Value, CultureInfo.InvariantCulture, out var count) && count is > 0 and < 1_000_000
+            ? threshold : null;
     }
 
     /// <summary>Reports a parameter value that the agent would refuse, which would stop the database on all
