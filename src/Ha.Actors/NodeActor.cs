@@ -5,6 +5,7 @@ using Ha.Actors.Fencing;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 

@@ -1,6 +1,6 @@
+using Ha.Databases;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 using static Ha.Mariadb.MariadbPrograms;
 
 namespace Ha.Mariadb;

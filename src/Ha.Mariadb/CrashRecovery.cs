@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Mariadb;
 

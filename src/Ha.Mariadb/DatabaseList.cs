@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Mariadb;
 

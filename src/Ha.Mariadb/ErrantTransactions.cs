@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Mariadb;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 

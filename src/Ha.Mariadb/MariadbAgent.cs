@@ -1,8 +1,8 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Mariadb.Workload;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 

@@ -1,4 +1,4 @@
-using Ha.Resources.Database;
+using Ha.Databases;
 using static Ha.Mariadb.MariadbPrograms;
 using static Ha.Mariadb.MariadbSession;
 

@@ -1,7 +1,7 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 using MySqlConnector;
 
 namespace Ha.Mariadb;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Linux.Processes;
 using MySqlConnector;

@@ -1,6 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
-using Ha.Resources.Database;
+using Ha.Databases;
 using MySqlConnector;
 
 namespace Ha.Mariadb;

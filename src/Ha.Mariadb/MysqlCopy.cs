@@ -1,6 +1,6 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using MySqlConnector;
 using static Ha.Mariadb.MariadbSession;
 

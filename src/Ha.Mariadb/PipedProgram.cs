@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 

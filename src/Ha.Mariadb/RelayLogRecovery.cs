@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Mariadb;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Mariadb;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Ha.Resources.Database;
+using Ha.Databases;
 using static Ha.Mariadb.MariadbPrograms;
 
 namespace Ha.Mariadb;

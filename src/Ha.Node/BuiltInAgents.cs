@@ -1,9 +1,9 @@
+using Ha.Balancing;
 using Ha.Mariadb;
 using Ha.Postgres;
 using Ha.Redis;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Vip;
-using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Cluster;
 
 namespace Ha.Node;

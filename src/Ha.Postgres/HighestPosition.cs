@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Postgres;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Postgres;
 

@@ -1,5 +1,5 @@
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Postgres;

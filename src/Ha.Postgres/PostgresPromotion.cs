@@ -1,6 +1,6 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Ha.Resources.Linux.Processes;
 using Npgsql;
 

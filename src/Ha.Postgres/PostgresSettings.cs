@@ -1,8 +1,8 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
-using static Ha.Resources.Database.DatabaseParameters;
+using static Ha.Databases.DatabaseParameters;
 
 namespace Ha.Postgres;
 

@@ -1,6 +1,6 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database;
 
 namespace Ha.Postgres;
 

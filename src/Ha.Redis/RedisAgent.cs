@@ -1,8 +1,8 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Redis.Workload;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 
 namespace Ha.Redis;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Ha.Resources.Linux;
 
 namespace Ha.Redis;

@@ -1,3 +1,4 @@
+using Ha.Databases;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Net.Security;
+using Ha.Databases;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 
 namespace Ha.Redis;
 

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
+using Ha.Databases;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Redis;

@@ -1,7 +1,7 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 
 namespace Ha.Redis;
 

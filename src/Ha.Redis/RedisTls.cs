@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Ha.Resources.Database;
+using Ha.Databases;
 using Ha.Resources.Tls;
 
 namespace Ha.Redis;

@@ -20,7 +20,7 @@ public sealed partial class AvailabilityRun : IDisposable
     private readonly Timings _timings;
     private readonly string _action;
     private readonly ValueList<string> _hosts;
-    private readonly AvailabilityWitness _witness;
+    private readonly AvailabilityChecker _witness;
     private readonly OutageCheck _outages;
     private readonly Configuration _configuration;
     private int _requests;
@@ -53,8 +53,8 @@ public sealed partial class AvailabilityRun : IDisposable
             WaitsForOwnFencing = true,
         };
         _configuration = Configure();
-        Cluster.AddWitness(_witness = new AvailabilityWitness(Cluster, _action));
-        Cluster.AddWitness(new SimulatedPager(Cluster));
+        Cluster.AddChecker(_witness = new AvailabilityChecker(Cluster, _action));
+        Cluster.AddChecker(new SimulatedPager(Cluster));
         _outages = new OutageCheck(Cluster, NoticeTime);
     }
 

@@ -54,7 +54,7 @@ public sealed class MembershipRun : IDisposable
             Nodes = [],
             Properties = [AttributeSet.Of("options", [new NameValue("fencing-timeout", "120s")])],
         };
-        Cluster.AddWitness(new MembershipWitness(this));
+        Cluster.AddChecker(new MembershipChecker(this));
     }
 
     /// <summary>The simulated cluster.</summary>
@@ -273,7 +273,7 @@ public sealed class MembershipRun : IDisposable
         }
     }
 
-    private sealed class MembershipWitness(MembershipRun run) : Witness(run.Cluster)
+    private sealed class MembershipChecker(MembershipRun run) : Checker(run.Cluster)
     {
         public override void AgentBegins(SimulatedHost host, AgentRequest request)
         {

@@ -97,7 +97,7 @@ public sealed class SeedRun : IDisposable
         _injector = new FaultInjector(Cluster, random => isLong
             ? Scenario.WithRareMonitors(configuration(random, NodeCount)) : configuration(random, NodeCount));
         Cluster.EpochBegan = _injector.Triggered.OnEpoch;
-        Cluster.AddWitness(_injector.Triggered);
+        Cluster.AddChecker(_injector.Triggered);
     }
 
     /// <summary>The seed that determines this run.</summary>
@@ -267,7 +267,7 @@ public sealed class SeedRun : IDisposable
         StaySettled();
         if (!IsBroken && ChecksStability)
         {
-            Cluster.NotifyWitnesses(witness => witness.AtEnd());
+            Cluster.NotifyCheckers(checker => checker.AtEnd());
             CheckTimerLeaks();
         }
 

@@ -53,16 +53,16 @@ public sealed partial class SimulatedCluster : IDisposable
         {
             var disk = new SimulatedDisk(Scheduler, Streams.Of($"disk {name}"), name) { LongestSync = knobs.LongestSync };
             var host = new SimulatedHost(name, (uint)(index + 1), disk, World[name]);
-            disk.OnStored = (before, after) => NotifyWitnesses(witness => witness.Stored(host, before, after));
+            disk.OnStored = (before, after) => NotifyCheckers(checker => checker.Stored(host, before, after));
             disk.OnMismatch = text => Violate($"S19: {text}");
             _hosts.Add(name, host);
         }
 
-        Witnesses = isQuick ? [new PlacementWitness(this)] :
+        Checkers = isQuick ? [new PlacementChecker(this)] :
         [
-            new PlacementWitness(this), new LogWitness(this), new AnswerWitness(this), new ExecutionWitness(this),
-            new RateWitness(this), new StorageWitness(this),
-            new FencingWitness(this), new OrderWitness(this), new ReportingWitness(this),
+            new PlacementChecker(this), new LogChecker(this), new AnswerChecker(this), new ExecutionChecker(this),
+            new RateChecker(this), new StorageChecker(this),
+            new FencingChecker(this), new OrderChecker(this), new ReportingChecker(this),
         ];
     }
 
@@ -103,7 +103,7 @@ public sealed partial class SimulatedCluster : IDisposable
     public IReadOnlyList<string> HoldersOf(string router) => Routers.Holders(router);
 
     /// <summary>The invariant checkers.</summary>
-    public IReadOnlyList<Witness> Witnesses { get; private set; }
+    public IReadOnlyList<Checker> Checkers { get; private set; }
 
     /// <summary>The faults that currently affect all fence devices.</summary>
     public FencingFaults FencingFaults { get; set; } = FencingFaults.None;
@@ -231,7 +231,7 @@ public sealed partial class SimulatedCluster : IDisposable
             new AgentPort(this));
         var fencing = new SimulatedFencing(
             Scheduler, Streams.Of($"fencing {incarnation}"), request => DeviceFaults?.Invoke(request) ?? FencingFaults, new PowerPort(this, host.Incarnation), name);
-        NotifyWitnesses(witness => witness.DaemonStarted(host));
+        NotifyCheckers(checker => checker.DaemonStarted(host));
         var program = host.Incarnation;
         running.Subscribe<LogEvent>(line => Log(name, line));
         running.Subscribe<AllDeadLetters>(lost => OnDeadLetter(name, lost));
@@ -328,10 +328,10 @@ public sealed partial class SimulatedCluster : IDisposable
         }
 
         var deadline = TimeSpan.FromSeconds(20);
-        NotifyWitnesses(witness => witness.ChangeSubmitted(host, requestId, change, deadline));
+        NotifyCheckers(checker => checker.ChangeSubmitted(host, requestId, change, deadline));
         Submit(host, new ReplicaMessage.Propose(requestId, "a person", change, deadline), outcome =>
         {
-            NotifyWitnesses(witness => witness.ChangeAnswered(host, requestId, outcome));
+            NotifyCheckers(checker => checker.ChangeAnswered(host, requestId, outcome));
             onAnswer?.Invoke(outcome);
         });
         return true;
@@ -369,16 +369,16 @@ public sealed partial class SimulatedCluster : IDisposable
     }
 
     /// <summary>Adds an observer that receives the same events as the invariant checkers.</summary>
-    internal void AddWitness(Witness witness) => Witnesses = [.. Witnesses, witness];
+    internal void AddChecker(Checker checker) => Checkers = [.. Checkers, checker];
 
     /// <summary>Receives the alerts about conditions; null if the daemons report none, which is faster.</summary>
-    internal SimulatedPager? Pager => Witnesses.OfType<SimulatedPager>().SingleOrDefault();
+    internal SimulatedPager? Pager => Checkers.OfType<SimulatedPager>().SingleOrDefault();
 
-    internal void NotifyWitnesses(Action<Witness> notify)
+    internal void NotifyCheckers(Action<Checker> notify)
     {
-        foreach (var witness in Witnesses)
+        foreach (var checker in Checkers)
         {
-            notify(witness);
+            notify(checker);
         }
     }
 
@@ -387,7 +387,7 @@ public sealed partial class SimulatedCluster : IDisposable
         if (happened is ReplicaEvent.Observed observed && host.Incarnation == incarnation)
         {
             host.Local = host.View is { } view ? host.Local.After(observed.Event, view, host.Seconds) : host.Local;
-            NotifyWitnesses(witness => witness.Observed(host, observed.Event));
+            NotifyCheckers(checker => checker.Observed(host, observed.Event));
         }
 
         if (happened is not ReplicaEvent.StateChanged moved || host.Incarnation != incarnation || host.Daemon is null)
@@ -404,7 +404,7 @@ public sealed partial class SimulatedCluster : IDisposable
             host.InterruptedAt = Scheduler.Now;
         }
 
-        NotifyWitnesses(witness => witness.ViewChanged(host, before, moved));
+        NotifyCheckers(checker => checker.ViewChanged(host, before, moved));
         if (moved.View.Epoch is EpochState.Active active && active.Number > _lastEpoch)
         {
             _lastEpoch = active.Number;
@@ -445,6 +445,6 @@ public sealed partial class SimulatedCluster : IDisposable
         host.Node = null;
         host.View = null;
         host.Local = Api.Views.LocalFacts.None;
-        NotifyWitnesses(witness => witness.DaemonEnded(host));
+        NotifyCheckers(checker => checker.DaemonEnded(host));
     }
 }

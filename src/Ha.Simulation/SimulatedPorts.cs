@@ -18,7 +18,7 @@ public sealed partial class SimulatedCluster
     private void Cut(string by, FenceRequest request)
     {
         var host = _hosts[request.Target];
-        NotifyWitnesses(witness => witness.PowerCut(by, host, request));
+        NotifyCheckers(checker => checker.PowerCut(by, host, request));
         PowerOff(request.Target);
         if (request.Action == "reboot")
         {
@@ -88,16 +88,16 @@ public sealed partial class SimulatedCluster
         }
     }
 
-    private sealed class AgentPort(SimulatedCluster cluster) : IAgentWitness
+    private sealed class AgentPort(SimulatedCluster cluster) : IAgentChecker
     {
         public void AgentBegins(string host, AgentRequest request) =>
-            cluster.NotifyWitnesses(witness => witness.AgentBegins(cluster[host], request));
+            cluster.NotifyCheckers(checker => checker.AgentBegins(cluster[host], request));
 
         public void AgentEnds(string host, AgentRequest request, AgentResult result) =>
-            cluster.NotifyWitnesses(witness => witness.AgentEnds(cluster[host], request, result));
+            cluster.NotifyCheckers(checker => checker.AgentEnds(cluster[host], request, result));
 
         public void ResourceStarted(string host, string resource) =>
-            cluster.NotifyWitnesses(witness => witness.ResourceStarted(cluster[host], resource));
+            cluster.NotifyCheckers(checker => checker.ResourceStarted(cluster[host], resource));
     }
 
     private sealed class PowerPort(SimulatedCluster cluster, int incarnation) : IPowerSwitch
@@ -105,13 +105,13 @@ public sealed partial class SimulatedCluster
         public void FencingBegins(string by, FenceRequest request)
         {
             cluster.Record(by, $"fence agent for {request.Target} starts ({request.Action})");
-            cluster.NotifyWitnesses(witness => witness.FencingBegins(cluster[by], request));
+            cluster.NotifyCheckers(checker => checker.FencingBegins(cluster[by], request));
         }
 
         public void Cut(string by, FenceRequest request) => cluster.Cut(by, request);
 
         public void UnfencingBegins(string by, FenceRequest request) =>
-            cluster.NotifyWitnesses(witness => witness.UnfencingBegins(cluster[by], request));
+            cluster.NotifyCheckers(checker => checker.UnfencingBegins(cluster[by], request));
 
         public FenceResult UseDisks(string by, FenceRequest request, bool isInterrupted)
         {
@@ -119,7 +119,7 @@ public sealed partial class SimulatedCluster
             if (request.Action is "on" or "off")
             {
                 cluster.Record(by, $"key of {request.Target} {request.Action}: {(result.Succeeded ? "done" : result.Text)}");
-                cluster.NotifyWitnesses(witness => witness.StorageChanged(cluster[by], request, result));
+                cluster.NotifyCheckers(checker => checker.StorageChanged(cluster[by], request, result));
             }
 
             return result;
@@ -140,7 +140,7 @@ public sealed partial class SimulatedCluster
         public void FencingEnds(string by, FenceRequest request, FenceResult result)
         {
             cluster.Record(by, $"fence agent for {request.Target} exits: {(result.Succeeded ? "done" : result.Text)}");
-            cluster.NotifyWitnesses(witness => witness.FencingEnds(cluster[by], incarnation, request, result));
+            cluster.NotifyCheckers(checker => checker.FencingEnds(cluster[by], incarnation, request, result));
         }
     }
 }

@@ -178,12 +178,12 @@ internal sealed class Lab : IDisposable
             && !line.Contains("\"action\": \"on\"", StringComparison.Ordinal));
 
     /// <summary>Starts a look from outside at who has the address and the server; returns when it sees.</summary>
-    public Witness Watch()
+    public Observer Watch()
     {
         var process = Process.Start(new ProcessStartInfo(
             Path.Combine(Root, "deploy/lab/lab"), ["--prefix", _prefix, "witness", "300"]) { RedirectStandardOutput = true })!;
         Assert.NotNull(process.StandardOutput.ReadLine());
-        return new Witness(process);
+        return new Observer(process);
     }
 
     /// <summary>True where a host's kernel has the web server's socket.</summary>

@@ -42,7 +42,7 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
         var host = int.Parse(place[1..], null);
 
         // Nobody fences in time, and nobody can be asked: the host is on its own.
-        using var witness = lab.Watch();
+        using var observer = lab.Watch();
         lab.PowerMode("fail");
         lab.Command("cut", $"{host}");
         lab.Until("the loss of quorum", () => lab.Status(host)?.GetProperty("quorate").GetBoolean() == false);
@@ -72,7 +72,7 @@ public sealed class MinorityTests(MinorityTests.Shared shared) : IClassFixture<M
         lab.Until("the take-over", () => lab.HaveAddress() is [var one] && one != place);
         lab.Command("heal", $"{host}");
         lab.Until("the host's return", () => lab.IsSettled(other, 3));
-        Assert.All(witness.Twice(), what => Assert.Equal(0, what.Value));
+        Assert.All(observer.Twice(), what => Assert.Equal(0, what.Value));
     }
 
     private static string? StateOf(Lab lab, int asked, string node) => lab.Status(asked)?.GetProperty("nodes")

@@ -20,7 +20,7 @@ public sealed class QuorumTests
         lab.UntilReady();
 
         // A cut: each side would fence the other.
-        using var witness = lab.Watch();
+        using var observer = lab.Watch();
         lab.Command("cut", "2");
         lab.Until("one survivor", () => lab.PowerActs() > 0 && lab.HaveAddress() is [var one]
             && lab.IsSettled(int.Parse(one[1..], null), 1));
@@ -35,7 +35,7 @@ public sealed class QuorumTests
         lab.Command("heal", "2");
         lab.Until("both", () => lab.IsSettled(winner, 2));
         Assert.Equal([survivor], lab.HaveAddress());
-        Assert.All(witness.Twice(), what => Assert.Equal(0, what.Value));
+        Assert.All(observer.Twice(), what => Assert.Equal(0, what.Value));
 
         // Everything ends; one boots alone, with the other off for good: it may not start anything.
         lab.Command("kill", "1");

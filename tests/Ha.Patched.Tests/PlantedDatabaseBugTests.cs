@@ -1,4 +1,4 @@
-using Ha.Resources.Database;
+using Ha.Databases;
 using Ha.Tests.Database;
 
 namespace Ha.Patched.Tests;

@@ -15,7 +15,7 @@ public sealed class MigrationSeedTests
         for (var seed = 10_000; seed < 10_200 && problems.Count < 3; seed++)
         {
             using var run = new SeedRun(seed, null, LiveScenario.Configuration);
-            run.Cluster.AddWitness(new ActionRecorder(run.Cluster, actions));
+            run.Cluster.AddChecker(new ActionRecorder(run.Cluster, actions));
             if (run.Run().Problem.Length > 0)
             {
                 problems.Add(run.Explain());
@@ -27,7 +27,7 @@ public sealed class MigrationSeedTests
         Assert.Contains(OperationName.ReloadAgent, actions);
     }
 
-    private sealed class ActionRecorder(SimulatedCluster cluster, HashSet<string> actions) : Witness(cluster)
+    private sealed class ActionRecorder(SimulatedCluster cluster, HashSet<string> actions) : Checker(cluster)
     {
         public override void AgentBegins(SimulatedHost host, AgentRequest request) => actions.Add(request.Action);
     }

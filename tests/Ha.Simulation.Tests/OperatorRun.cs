@@ -38,7 +38,7 @@ internal sealed class OperatorRun : IDisposable
     {
         Scene = new Scene(3, isEmbedded: seed % 2 == 0, seed: seed);
         (_notifies, _hasDependency) = (seed % 3 == 0, seed % 5 > 2);
-        Cluster.AddWitness(new StopWitness(this));
+        Cluster.AddChecker(new StopChecker(this));
         Apply();
         Settle();
     }
@@ -376,7 +376,7 @@ internal sealed class OperatorRun : IDisposable
 
     private sealed record Wanted(string Agent, int Instance = 0, int Level = 0, bool IsRemoved = false);
 
-    private sealed class StopWitness(OperatorRun run) : Witness(run.Cluster)
+    private sealed class StopChecker(OperatorRun run) : Checker(run.Cluster)
     {
         public override void AgentBegins(SimulatedHost host, AgentRequest request)
         {

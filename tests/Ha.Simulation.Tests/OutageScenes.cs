@@ -44,7 +44,7 @@ internal static class OutageScenes
         for (var minute = 0; minute < minutes; minute++)
         {
             cluster.Scheduler.RunFor(TimeSpan.FromMinutes(1));
-            cluster.Witnesses.OfType<Invariants.ReportingWitness>().Single().AtEnd();
+            cluster.Checkers.OfType<Invariants.ReportingChecker>().Single().AtEnd();
         }
     }
 }

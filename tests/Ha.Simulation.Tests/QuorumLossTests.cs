@@ -279,15 +279,15 @@ public sealed class QuorumLossTests
         return scene;
     }
 
-    private sealed class Alerted(SimulatedCluster cluster) : Witness(cluster)
+    private sealed class Alerted(SimulatedCluster cluster) : Checker(cluster)
     {
         private readonly List<LocalEvent> _events = [];
 
         public static List<LocalEvent> Of(Scene scene)
         {
-            var witness = new Alerted(scene.Cluster);
-            scene.Cluster.AddWitness(witness);
-            return witness._events;
+            var checker = new Alerted(scene.Cluster);
+            scene.Cluster.AddChecker(checker);
+            return checker._events;
         }
 
         public override void Observed(SimulatedHost host, LocalEvent observed)

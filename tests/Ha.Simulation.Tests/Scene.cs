@@ -23,7 +23,7 @@ internal sealed class Scene : IDisposable
         };
         if (hasPager)
         {
-            Cluster.AddWitness(new Invariants.SimulatedPager(Cluster));
+            Cluster.AddChecker(new Invariants.SimulatedPager(Cluster));
         }
 
         if (hasProcedures)

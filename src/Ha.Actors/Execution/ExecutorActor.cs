@@ -41,6 +41,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private readonly Dictionary<string, Queue<QueuedOperation>> _queued = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _replica;
+    private readonly PendingResults _results;
     private readonly NodePorts _ports;
     private readonly string _self;
     private readonly RecurringOperations _recurring;
@@ -71,6 +72,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <summary>Creates an idle executor.</summary>
     public ExecutorActor(IActorRef replica, NodePorts ports)
     {
+        _results = new PendingResults(replica, s_changeDeadline, () => _view, () => Incarnation, () => ++_serial);
         _replica = replica;
         _ports = ports;
         _self = ports.Config.Self;
@@ -143,7 +145,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         switch (answer.Request.Change)
         {
             case CibChange.RecordResult result:
-                OnResultAnswer(result, answer);
+                _results.OnAnswer(result, answer);
                 break;
             case CibChange.ReportNode or CibChange.RecordIntent:
                 if (answer.Outcome is not ChangeOutcome.Ok && answer.Request.RequestId == _reportId)
@@ -279,7 +281,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         _reportedEpoch = active.Number;
         InheritDefinitions(_view.Cib);
         var doing = _running.Keys
-            .Concat(_results.Keys)
+            .Concat(_results.OperationIds)
             .Concat(_queued.Values.SelectMany(queue => queue).Select(queued => queued.Intent.Id))
             .Concat(_recurring.All.Select(recurring => recurring.Intent.Id))
             .Distinct(StringComparer.Ordinal)
@@ -292,12 +294,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         {
             OnlyInEpoch = active.Number,
         });
-        ProposeResultsAgain();
+        _results.ProposeAgain();
     }
 
     private void Begin(OperationIntent intent, bool yieldsToOthers)
     {
-        if (_running.ContainsKey(intent.Id) || _results.ContainsKey(intent.Id))
+        if (_running.ContainsKey(intent.Id) || _results.Contains(intent.Id))
         {
             return;
         }
@@ -406,7 +408,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _log.Info(
                 $"{ResultRules.Describe(intent)}: {ResultRules.ExitText(result.ExitCode)}"
                 + $"{(result.ExitReason.Length > 0 ? $" ({result.ExitReason})" : "")} after {result.Took.TotalMilliseconds:0} ms");
-            SubmitResult(intent, change);
+            _results.Submit(intent, change);
             _recurring.TwinsOfStopped(intent).ForEach(MonitorNow);
         }
 
@@ -448,7 +450,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             if (!_recurring.ShouldDiscard(intent) && change.Failure is not null && _localCib is null
                 && _view is { IsActive: true })
             {
-                SubmitResult(intent, change with { IsLate = true });
+                _results.Submit(intent, change with { IsLate = true });
             }
 
             return;
@@ -461,7 +463,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _log.Info(
                 $"{intent.Entry.Operation} of {intent.ResourceId}: {ResultRules.ExitText(change.Entry.ExitCode)}"
                 + (change.Entry.ExitReason.Length > 0 ? $" ({change.Entry.ExitReason})" : ""));
-            SubmitResult(intent, change);
+            _results.Submit(intent, change);
         }
 
         _recurring.RunAfter(intent, recurring.IsOutdated ? TimeSpan.Zero : intent.Entry.Interval);

@@ -19,7 +19,7 @@ public sealed partial class ExecutorActor
         }
 
         var isBusy = _running.Values.Any(running => running.Entry.Operation != OperationName.Monitor)
-            || (view.IsActive && (_results.Count > 0 || _mayNeedOwnProbes || _ports.IsSendingAlerts()));
+            || (view.IsActive && (_results.OperationIds.Count > 0 || _mayNeedOwnProbes || _ports.IsSendingAlerts()));
         var inputs = new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)
         {
             IsJoining = view.Cib.Status.Find(_self)?.Incarnation != Incarnation,
@@ -75,7 +75,7 @@ public sealed partial class ExecutorActor
         {
             _log.Warning(LocalStopWarning());
             _localCib = LocalStopRules.AloneWithoutQuorum(
-                _view.Cib, _self, _stopReason.Length > 0, _results.Values.Select(result => result.Change));
+                _view.Cib, _self, _stopReason.Length > 0, _results.Changes);
             _queued.Clear();
             _recurring.Cancel(_ => true);
         }

@@ -1,4 +1,5 @@
 using Ha.Api.Views;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 

@@ -1,8 +1,8 @@
 using Ha.Api.Health;
 using Ha.Api.Views;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Resources.Database;
 using static Ha.Api.Procedures.ProcedureDecision;
 
 namespace Ha.Api.Procedures;

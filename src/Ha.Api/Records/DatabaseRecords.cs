@@ -1,6 +1,6 @@
 using Ha.Api.Views;
+using Ha.Databases;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database;
 
 namespace Ha.Api.Records;
 

@@ -1,11 +1,11 @@
 using System.IO.Enumeration;
 using Ha.Actors.Membership;
 using Ha.Api.Procedures;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy.Live;
 using Ha.Resources.Agents.Vip.Bgp;
-using Ha.Resources.Database;
 
 namespace Ha.Api.Records;
 

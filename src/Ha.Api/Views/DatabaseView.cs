@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.Api.Replies;
+using Ha.Databases;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database;
 
 namespace Ha.Api.Views;
 

@@ -1,7 +1,7 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Database;
 
 namespace Ha.Cli.Text;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
+using Ha.Databases;
 using Ha.Hocon;
-using Ha.Resources.Database;
 
 namespace Ha.Cli.Text;
 

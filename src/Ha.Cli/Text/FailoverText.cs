@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Cli.Text;
 

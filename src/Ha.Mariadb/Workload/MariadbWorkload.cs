@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 using MySqlConnector;
 
 namespace Ha.Mariadb.Workload;

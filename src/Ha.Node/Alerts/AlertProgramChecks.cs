@@ -1,5 +1,6 @@
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Track;
 
 namespace Ha.Node.Alerts;

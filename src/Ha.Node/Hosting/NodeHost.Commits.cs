@@ -18,8 +18,8 @@ internal sealed partial class NodeHost
             batch => prefetch.OnCommitted(batch.Changes),
             batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes)
                 .FindAll(set => _routes?.Pending.Contains(set) is not true).ForEach(Restore),
-            _ => MarkOutdatedRecords(),
-            _ => LogConfirmations(),
+            _ => _confirmations.MarkOutdatedRecords(),
+            _ => _confirmations.LogConfirmations(),
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
             batch => _metrics?.OnCommitted(batch.View, batch.Changes),

@@ -9,9 +9,11 @@ using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.Actors.Runtime;
 using Ha.Api;
 using Ha.Api.Records;
+using Ha.Balancing;
 using Ha.Engine;
 using Ha.History;
 using Ha.InformationBase.Model;
@@ -32,7 +34,6 @@ using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Secrets;
-using Ha.Vrrp.Balancing;
 
 namespace Ha.Node.Hosting;
 
@@ -68,6 +69,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly ConnectionTracker _clients;
     private readonly AlertReceivers _receivers;
     private readonly AlertDispatcher _alerts;
+    private readonly OffConfirmations _confirmations;
 
     // Called in order after each change of the replicated state. They run on the replica actor's thread, so they must
     // not block.
@@ -100,6 +102,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     public NodeHost(NodeSettings settings)
     {
         _settings = settings;
+        _confirmations = new OffConfirmations(this, message => _node?.Tell(message));
         _system = ActorSettings.Start(settings);
         _log = Logging.GetLogger(_system.EventStream, settings.Name);
         var started = StartRecordFile.Open(
@@ -205,10 +208,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)
     {
-        if (change is CibChange.ConfirmOff confirm && !View.IsActive && ConfirmWithoutQuorum(confirm.Node) is { } next)
+        if (_confirmations.Intercept(change, principal) is { } outcome)
         {
-            _unloggedConfirmations.Enqueue((confirm, principal));
-            return new ChangeOutcome.Fail(next);
+            return outcome;
         }
 
         if (CoordinatorRules.LeadsToOperations(change))
@@ -222,7 +224,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             var answer = await _node.Ask<ChangeAnswer>(
                 new ReplicaMessage.Propose(id, principal, change, deadline), deadline + TimeSpan.FromSeconds(1),
                 cancel);
-            return Explained(change, answer.Outcome);
+            return _confirmations.Explained(change, answer.Outcome);
         }
         catch (AskTimeoutException)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.Policy.Live.Agents;
 
 namespace Ha.Policy.Live;
 

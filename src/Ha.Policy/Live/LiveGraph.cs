@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.Policy.Live.Agents;
 using Ha.Policy.Scheduling.Actions;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Graph;

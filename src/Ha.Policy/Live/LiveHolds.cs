@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Ha.InformationBase.Model;
+using Ha.Policy.Live.Agents;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Placement;

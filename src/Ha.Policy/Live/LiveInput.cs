@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.Policy.Live.Agents;
 using Ha.Policy.Rules;
 using Ha.Policy.Scheduling;
 using Ha.Policy.Scheduling.Placement;

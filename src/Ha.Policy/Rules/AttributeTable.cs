@@ -64,10 +64,6 @@ public sealed class AttributeTable
     /// <summary>Returns the pairs with their origins, sorted by name.</summary>
     public ValueMap<NameValue> ToMap() => ValueMap<NameValue>.Of(_values);
 
-    /// <summary>Returns the names and values, sorted by name.</summary>
-    public ValueMap<string> ToTextMap() =>
-        ValueMap<string>.Of(_values.Select(item => KeyValuePair.Create(item.Key, item.Value.Value!)));
-
     private void AddSet(AttributeSet set, in RuleInput input)
     {
         var outcome = RuleEvaluator.EvaluateOptional(set.Rule, input);

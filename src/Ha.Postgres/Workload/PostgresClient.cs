@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 using Npgsql;
 
 namespace Ha.Postgres.Workload;

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 using Npgsql;
 
 namespace Ha.Postgres.Workload;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Ha.Resources.Agents;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Redis.Workload;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Redis.Workload;
 

@@ -9,7 +9,7 @@ namespace Ha.Simulation.Fakes;
 /// suspended.</summary>
 internal sealed class SimulatedAgents(
     SimulatedScheduler scheduler, SimulatedHostTruth host, Random random, Func<AgentFaults> faults,
-    IAgentWitness witness, SimulatedWorld world)
+    IAgentChecker checker, SimulatedWorld world)
     : IResourceAgents
 {
     private readonly HashSet<string> _devices = new(StringComparer.Ordinal);
@@ -23,7 +23,7 @@ internal sealed class SimulatedAgents(
             ? now.MaxMonitorDuration : now.MaxDuration;
         var took = TimeSpan.FromMilliseconds(1) + (longest * random.NextDouble())
             + (request.Action == OperationName.Stop ? now.StopDelay : TimeSpan.Zero);
-        witness.AgentBegins(host.Name, request);
+        checker.AgentBegins(host.Name, request);
         if (request.Agent.IsFencing)
         {
             // Starting a fence device only means monitoring it from this host. Several hosts may do so at once, so
@@ -81,7 +81,7 @@ internal sealed class SimulatedAgents(
 
     private AgentResult End(AgentRequest request, AgentResult result)
     {
-        witness.AgentEnds(host.Name, request, result);
+        checker.AgentEnds(host.Name, request, result);
         return request.Agent == LiveScenario.ReloadingAgent
             ? result with { RestartParameters = [LiveScenario.Identity] } : result;
     }
@@ -142,7 +142,7 @@ internal sealed class SimulatedAgents(
         host.Stop(request.ResourceId);
         target.StartedBy[request.ResourceId] = host.StartedBy.GetValueOrDefault(request.ResourceId) ?? request;
         target.Start(request.ResourceId);
-        witness.ResourceStarted(target.Name, request.ResourceId);
+        checker.ResourceStarted(target.Name, request.ResourceId);
         return random.Next(100) >= now.StartFailPercent;
     }
 
@@ -164,14 +164,14 @@ internal sealed class SimulatedAgents(
                 }
 
                 host.Start(request.ResourceId);
-                witness.ResourceStarted(host.Name, request.ResourceId);
+                checker.ResourceStarted(host.Name, request.ResourceId);
                 break;
             case OperationName.Stop:
                 host.Stop(request.ResourceId);
                 break;
             case OperationName.Promote when host.Running.Contains(request.ResourceId):
                 host.Promote(request.ResourceId, isPromoted: true);
-                witness.ResourceStarted(host.Name, request.ResourceId);
+                checker.ResourceStarted(host.Name, request.ResourceId);
                 break;
             case OperationName.Demote:
                 host.Promote(request.ResourceId, isPromoted: false);
@@ -181,7 +181,7 @@ internal sealed class SimulatedAgents(
 }
 
 /// <summary>Receives the activity of simulated resource agents, for the invariant checkers.</summary>
-internal interface IAgentWitness
+internal interface IAgentChecker
 {
     void AgentBegins(string host, AgentRequest request);
 

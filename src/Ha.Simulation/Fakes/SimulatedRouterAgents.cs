@@ -8,7 +8,7 @@ namespace Ha.Simulation.Fakes;
 /// wrapped agents.</summary>
 internal sealed class SimulatedRouterAgents(
     SimulatedRouters routers, SimulatedHost host, SimulatedScheduler scheduler, IResourceAgents others,
-    IAgentWitness witness) : IResourceAgents
+    IAgentChecker checker) : IResourceAgents
 {
     private static readonly TimeSpan s_took = TimeSpan.FromMilliseconds(2);
 
@@ -20,14 +20,14 @@ internal sealed class SimulatedRouterAgents(
             return await others.Run(request, cancel);
         }
 
-        witness.AgentBegins(host.Name, request);
+        checker.AgentBegins(host.Name, request);
         var boot = host.Truth.Boots;
         await scheduler.Delay(s_took, CancellationToken.None);
         var isThere = !cancel.IsCancellationRequested && host.Truth.IsPowered && host.Truth.Boots == boot;
         var code = isThere ? Act(request) : 1;
         var result = new AgentResult(
             isThere ? OperationStatus.Done : OperationStatus.Cancelled, code, code == 1 ? "simulated failure" : "", s_took);
-        witness.AgentEnds(host.Name, request, result);
+        checker.AgentEnds(host.Name, request, result);
         return result;
     }
 

@@ -16,7 +16,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     private bool _isHealed;
 
     /// <summary>The faults that wait for a cluster event before they fire. The caller must register the returned object
-    /// as a witness of the cluster, so that it receives the events.</summary>
+    /// as a checker of the cluster, so that it receives the events.</summary>
     public TriggeredFaults Triggered => field ??= new TriggeredFaults(cluster, Apply);
 
     /// <summary>The number of faults injected so far.</summary>
@@ -27,7 +27,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
         Injected++;
         var host = cluster.Hosts.ElementAt(fault.Node - 1);
         cluster.Record("", $"{fault.Kind} {host.Name}{(fault.Amount != 0 ? $" {fault.Amount}" : "")}");
-        cluster.NotifyWitnesses(witness => witness.FaultInjected(fault));
+        cluster.NotifyCheckers(checker => checker.FaultInjected(fault));
         Apply(fault);
     }
 
@@ -370,7 +370,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     // majority of the disks hold them.
     private bool CanCorruptSafely(SimulatedHost host)
     {
-        var log = cluster.Witnesses.OfType<LogWitness>().First();
+        var log = cluster.Checkers.OfType<LogChecker>().First();
         var whole = cluster.Hosts.Count(other => other != host && !other.Disk.IsCorrupted
             && other.Disk.Meta.LogEpoch >= log.LastEpoch && other.Disk.LastIndex >= log.AcknowledgedIndex);
 

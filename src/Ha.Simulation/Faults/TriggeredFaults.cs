@@ -9,7 +9,7 @@ namespace Ha.Simulation.Faults;
 /// harm.</summary>
 /// <param name="cluster">The cluster to observe.</param>
 /// <param name="inject">Injects a fault.</param>
-internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> inject) : Witness(cluster)
+internal sealed class TriggeredFaults(SimulatedCluster cluster, Action<Fault> inject) : Checker(cluster)
 {
     private static readonly FaultKind[] s_joins =
     [

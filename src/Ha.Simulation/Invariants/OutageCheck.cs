@@ -5,7 +5,7 @@ using Ha.Policy;
 namespace Ha.Simulation.Invariants;
 
 /// <summary>Checks that the status is true (R1) and that every outage is alerted (R2), for one incident at a time.
-/// <see cref="ReportingWitness"/> must allow for any number of overlapping faults, so its time limit is much
+/// <see cref="ReportingChecker"/> must allow for any number of overlapping faults, so its time limit is much
 /// longer.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="noticeTime">The time within which every running daemon must have noticed an outage.</param>
@@ -17,7 +17,7 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
     // A node without quorum first waits for a quick failover, and each check follows a pause.
     private static readonly TimeSpan s_alertDelay = TimeSpan.FromSeconds(ConditionMachine.OutageDelaySeconds + 5);
 
-    private readonly ReportingWitness _reporting = cluster.Witnesses.OfType<ReportingWitness>().Single();
+    private readonly ReportingChecker _reporting = cluster.Checkers.OfType<ReportingChecker>().Single();
     private readonly Dictionary<string, (TimeSpan Since, bool IsPaged)> _outages = new(StringComparer.Ordinal);
     private TimeSpan? _incidentAt;
     private TimeSpan? _downSince;

@@ -7,7 +7,7 @@ namespace Ha.Simulation.Invariants;
 
 /// <summary>Runs a <see cref="ConditionActor"/> in each daemon, and opens and resolves its alerts by key. Add it before
 /// the hosts boot.</summary>
-internal sealed class SimulatedPager(SimulatedCluster cluster) : Witness(cluster)
+internal sealed class SimulatedPager(SimulatedCluster cluster) : Checker(cluster)
 {
     private readonly SortedDictionary<string, ConditionRecord> _open = new(StringComparer.Ordinal);
     private readonly HashSet<(string Host, int Incarnation)> _joined = [];

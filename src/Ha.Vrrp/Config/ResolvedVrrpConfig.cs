@@ -1,6 +1,7 @@
+using Ha.Balancing;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip;
-using Ha.Vrrp.Balancing;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Protocol;
 
 namespace Ha.Vrrp.Config;

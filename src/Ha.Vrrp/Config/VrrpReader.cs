@@ -1,10 +1,12 @@
 using System.Net;
 using System.Text;
+using Ha.Balancing;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Vrrp.Balancing;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Track;
+using static Ha.InformationBase.ConfigFile.SectionValues;
 
 namespace Ha.Vrrp.Config;
 
@@ -285,19 +287,6 @@ public static class VrrpReader
         }
     }
 
-    // Reads USER or USER:GROUP. Whether the account exists is checked later, on the host.
-    internal static string AccountOf(FileScope scope, string name)
-    {
-        var text = scope.Text(name) ?? "";
-        if (text.Length > 0 && (text.Split(':') is not [{ Length: > 0 }, ..] and not [_, { Length: > 0 }]
-            || text.Split(':').Any(part => NameChecks.Problem(part) is not null)))
-        {
-            ReportError(scope, name, $"{scope.Join(name)} is '{text}', which is not a valid account name", "use USER or USER:GROUP");
-        }
-
-        return text;
-    }
-
     private static VrrpMember MemberOf(string node, FileScope scope, Position at)
     {
         scope.Context.References.Add(new NameReference(NameKind.Node, node, at, scope.Path));
@@ -380,41 +369,6 @@ public static class VrrpReader
         return texts;
     }
 
-    internal static int? InRange(FileScope scope, string name, int min, int max)
-    {
-        if (scope.Integer(name) is not { } number)
-        {
-            return null;
-        }
-
-        if (number >= min && number <= max)
-        {
-            return number;
-        }
-
-        scope.Diagnostics.Error(
-            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}', which is out of range", $"use a number from {min} to {max}");
-        return null;
-    }
-
-    internal static TimeSpan? DurationInRange(FileScope scope, string name, TimeSpan min, TimeSpan max)
-    {
-        if (scope.Duration(name) is not { } length)
-        {
-            return null;
-        }
-
-        if (length >= min && length <= max)
-        {
-            return length;
-        }
-
-        ReportError(
-            scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}', which is out of range",
-            $"use a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
-        return null;
-    }
-
     private static void Require(FileScope scope, string name, string what)
     {
         if (scope.Raw(name) is null)
@@ -422,7 +376,4 @@ public static class VrrpReader
             scope.Diagnostics.Error("HA2003", scope.Place, $"{scope.Path} has no {name}", what);
         }
     }
-
-    internal static void ReportError(FileScope scope, string name, string what, string fix) =>
-        scope.Diagnostics.Error("HA2011", scope.PlaceOf(name), what, fix);
 }

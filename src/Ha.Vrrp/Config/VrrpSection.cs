@@ -1,6 +1,7 @@
 using System.Net;
+using Ha.Balancing;
 using Ha.InformationBase.Model;
-using Ha.Vrrp.Balancing;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Track;
 
 namespace Ha.Vrrp.Config;

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Ha.Balancing;
 using Ha.Hocon;
-using Ha.Vrrp.Balancing;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Keepalived;

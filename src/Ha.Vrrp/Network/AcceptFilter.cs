@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
+using Ha.Balancing;
 using Ha.Resources.Linux.Processes;
-using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Protocol;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Ha.Resources.Agents;
+using Ha.Resources.Checks;
 using Ha.Resources.Linux.Processes;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Protocol;

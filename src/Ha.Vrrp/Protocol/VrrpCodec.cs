@@ -149,18 +149,6 @@ public static class VrrpCodec
         return length;
     }
 
-    /// <summary>Changes the priority in an encoded message and updates the checksum incrementally (RFC 1624), so that a
-    /// prebuilt packet can be sent as a resignation.</summary>
-    public static void ChangePriority(Span<byte> message, byte priority)
-    {
-        var old = BinaryPrimitives.ReadUInt16BigEndian(message[2..]);
-        message[2] = priority;
-        var changed = BinaryPrimitives.ReadUInt16BigEndian(message[2..]);
-        var sum = (ushort)~BinaryPrimitives.ReadUInt16BigEndian(message[ChecksumAt..]);
-        BinaryPrimitives.WriteUInt16BigEndian(
-            message[ChecksumAt..], InternetChecksum((uint)sum + (ushort)~old + changed));
-    }
-
     /// <summary>Returns the length of a message with the given version and address count.</summary>
     public static int MessageBytesOf(int version, int count, bool isIpv6) =>
         HeaderBytes + (count * (isIpv6 ? VrrpAddress.Ipv6Bytes : VrrpAddress.Ipv4Bytes))

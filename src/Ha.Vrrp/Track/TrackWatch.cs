@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Ha.Hocon;
+using Ha.Resources.Checks;
 using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Network;

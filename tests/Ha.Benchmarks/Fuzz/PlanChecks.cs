@@ -5,6 +5,7 @@ using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
 using Ha.Policy.Scheduling.CrmSimulate;
 using Ha.Policy.Scheduling.Graph;
+using Ha.Tests.Scheduling;
 
 namespace Ha.Benchmarks.Fuzz;
 

@@ -1,6 +1,6 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
 using Ha.Postgres.Workload;
-using Ha.Resources.Database;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Tests.Database;
 

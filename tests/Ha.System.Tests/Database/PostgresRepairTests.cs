@@ -1,4 +1,4 @@
-using Ha.Resources.Database;
+using Ha.Databases;
 using Npgsql;
 
 namespace Ha.Tests.Database;

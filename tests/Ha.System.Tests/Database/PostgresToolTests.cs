@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ha.Resources.Database;
+using Ha.Databases;
 
 namespace Ha.Tests.Database;
 

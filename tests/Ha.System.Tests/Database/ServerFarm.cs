@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Npgsql;
 
 namespace Ha.Tests.Database;

@@ -1,7 +1,7 @@
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

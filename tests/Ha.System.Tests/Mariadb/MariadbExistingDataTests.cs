@@ -1,5 +1,5 @@
+using Ha.Databases;
 using Ha.Mariadb;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Mariadb;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Mariadb;
 using Ha.Resources.Agents;
-using Ha.Resources.Database;
 using Ha.Tests.Database;
 using MySqlConnector;
 

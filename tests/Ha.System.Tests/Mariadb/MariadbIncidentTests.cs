@@ -63,7 +63,7 @@ public sealed class MariadbIncidentTests
         await farm.Until(
             "the warning", () => Task.FromResult(farm.Log.Contains("run 'ha db adopt db n1'", StringComparison.Ordinal)));
         await farm.Until("a record that no replica can take over with", () => Task.FromResult(
-            Ha.Resources.Database.SyncRecord.TryParse(farm.Cluster.Option("mariadb-record-db"), out var record)
+            Ha.Databases.SyncRecord.TryParse(farm.Cluster.Option("mariadb-record-db"), out var record)
             && record!.Needed == 0));
     }
 

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Redis;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Redis;
 

@@ -1,3 +1,4 @@
+using Ha.Resources.Checks;
 using Ha.Vrrp.Track;
 
 namespace Ha.Tests.Vrrp;

@@ -1,5 +1,5 @@
+using Ha.Databases;
 using Ha.Postgres;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,6 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Mariadb;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
+using Ha.Databases;
 using Ha.Mariadb;
 using Ha.Postgres;
 using Ha.Redis;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

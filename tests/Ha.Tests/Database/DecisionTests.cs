@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

@@ -1,5 +1,5 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Database;
 

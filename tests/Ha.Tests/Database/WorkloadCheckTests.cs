@@ -1,6 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Tests.Database;
 

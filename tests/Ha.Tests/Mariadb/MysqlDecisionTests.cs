@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Mariadb;
-using Ha.Resources.Database;
 
 namespace Ha.Tests.Mariadb;
 

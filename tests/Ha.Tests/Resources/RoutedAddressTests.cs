@@ -5,6 +5,7 @@ using Ha.InformationBase.Model;
 using Ha.Node;
 using Ha.Node.Commands.HostChecks;
 using Ha.Policy.Live;
+using Ha.Policy.Live.Agents;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Tests.Policy;
 

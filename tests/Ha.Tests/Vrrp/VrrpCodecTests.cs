@@ -79,10 +79,6 @@ public sealed class VrrpCodecTests
                 },
                 read);
             Assert.Equal(addresses[count - 1], VrrpCodec.AddressAt(buffer, read, count - 1));
-
-            // A resignation made of the same packet is right, too.
-            VrrpCodec.ChangePriority(buffer, 0);
-            Assert.True(VrrpCodec.FormsOf(buffer.AsSpan(0, length), carrier).HasFlag(form));
         }
     }
 

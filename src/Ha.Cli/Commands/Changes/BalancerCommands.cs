@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Views;
+using Ha.Balancing;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Vrrp.Balancing;
 
 namespace Ha.Cli.Commands.Changes;
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Procedures;
+using Ha.Databases;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database;
 
 namespace Ha.Cli.Commands.Changes;
 

@@ -1,6 +1,6 @@
+using Ha.Balancing;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Vrrp.Balancing;
 using Ha.Vrrp.Cluster;
 
 namespace Ha.Cli.Commands.Changes;

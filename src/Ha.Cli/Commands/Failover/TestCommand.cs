@@ -4,7 +4,7 @@ using System.Data.Common;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Cli.Commands.Failover;
 

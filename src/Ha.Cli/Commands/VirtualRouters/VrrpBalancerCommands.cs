@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using Ha.Api;
+using Ha.Balancing;
 using Ha.Cli.Text;
-using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Balancers;
 using Ha.Vrrp.Daemon;
 
 namespace Ha.Cli.Commands.VirtualRouters;

@@ -1,10 +1,11 @@
 using System.Runtime.InteropServices;
 using Akka.Event;
 using Ha.Api;
+using Ha.Balancing;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux;
-using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Balancers;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Daemon;
 using Ha.Vrrp.Guard;

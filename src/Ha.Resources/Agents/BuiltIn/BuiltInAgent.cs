@@ -1,6 +1,6 @@
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Resources.Database.Workload;
+using Ha.Resources.Workload;
 
 namespace Ha.Resources.Agents.BuiltIn;
 

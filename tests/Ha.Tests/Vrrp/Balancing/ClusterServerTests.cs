@@ -2,6 +2,7 @@ using System.Net;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Balancing;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;
@@ -14,7 +15,6 @@ using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Tests.Database;
 using Ha.Tests.Policy;
-using Ha.Vrrp.Balancing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Vrrp.Balancing;

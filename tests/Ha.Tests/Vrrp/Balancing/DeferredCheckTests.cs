@@ -1,5 +1,6 @@
 using System.Net;
-using Ha.Vrrp.Balancing;
+using Ha.Balancing;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Track;
 

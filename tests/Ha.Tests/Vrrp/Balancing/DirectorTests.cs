@@ -1,12 +1,13 @@
 using System.Net;
 using System.Text;
 using Ha.Api.Views;
+using Ha.Balancing;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Tests.Policy;
-using Ha.Vrrp.Balancing;
+using Ha.Vrrp.Balancers;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Protocol;
 

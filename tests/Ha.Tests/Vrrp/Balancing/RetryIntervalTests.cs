@@ -1,4 +1,4 @@
-using Ha.Vrrp.Balancing;
+using Ha.Balancing;
 
 namespace Ha.Tests.Vrrp.Balancing;
 

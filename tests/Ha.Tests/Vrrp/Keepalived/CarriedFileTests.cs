@@ -1,5 +1,6 @@
 using System.Text;
 using Ha.Resources.Agents.Vip;
+using Ha.Resources.Checks;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Keepalived;
 using Ha.Vrrp.Track;

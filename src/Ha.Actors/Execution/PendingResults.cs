@@ -1,0 +1,93 @@
+using Akka.Actor;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+
+namespace Ha.Actors.Execution;
+
+/// <summary>Gets the executor's operation results into the replicated log.</summary>
+/// <remarks>
+/// <para>A result is kept and proposed again until it is committed or rejected. Otherwise a lost message would leave
+/// the operation pending forever and block everything that depends on it.</para>
+/// <para>The CIB treats the result that was committed last as the resource's state, so an old result must never follow
+/// a newer one. A delayed "not running" from a probe would hide the start after it, and the resource would start on a
+/// second node. Each proposal is therefore valid in one epoch only, results are proposed again in their original order,
+/// and a result that a newer one has superseded is dropped.</para>
+/// </remarks>
+internal sealed class PendingResults(
+    IActorRef replica, TimeSpan deadline, Func<ReplicaView?> view, Func<string> incarnation, Func<long> nextSerial)
+{
+    /// <summary>The results that are not committed yet, by operation ID.</summary>
+    private readonly Dictionary<string, PendingResult> _results = new(StringComparer.Ordinal);
+
+    public IReadOnlyCollection<string> OperationIds => _results.Keys;
+
+    public IEnumerable<CibChange.RecordResult> Changes => _results.Values.Select(result => result.Change);
+
+    public bool Contains(string operationId) => _results.ContainsKey(operationId);
+
+    public void Remove(string operationId) => _results.Remove(operationId);
+
+    public void Clear() => _results.Clear();
+
+    public void Submit(OperationIntent intent, CibChange.RecordResult change)
+    {
+        foreach (var (operationId, _) in _results.Where(older => Supersedes(change, older.Value.Change)).ToList())
+        {
+            _results.Remove(operationId);
+        }
+
+        Send(new PendingResult(intent.Id, change, nextSerial(), RequestId: ""));
+    }
+
+    // The CIB accepts a non-recurring operation only if no other one of the resource is pending. The older result was
+    // therefore committed already, or its history was cleaned up. A notification does not affect the state.
+    private static bool Supersedes(CibChange.RecordResult newer, CibChange.RecordResult older) =>
+        newer.Entry is { Interval.Ticks: 0, Operation: not OperationName.Notify }
+        && older.Entry.Interval == TimeSpan.Zero && older.ResourceId == newer.ResourceId;
+
+    public void ProposeAgain() => _results.Values.OrderBy(result => result.Serial).ToList().ForEach(Send);
+
+    private void Send(PendingResult result)
+    {
+        if (view() is { Epoch: EpochState.Active active } current)
+        {
+            result = result with { RequestId = $"{incarnation()}-r-{result.OperationId}-{nextSerial()}" };
+            replica.Tell(new ReplicaMessage.Propose(
+                result.RequestId, current.Self, result.Change, current.Scaled(deadline))
+            {
+                OnlyInEpoch = active.Number,
+            });
+        }
+
+        _results[result.OperationId] = result;
+    }
+
+    /// <summary>Forgets a result once it is committed or definitely rejected, and otherwise proposes it
+    /// again.</summary>
+    public void OnAnswer(CibChange.RecordResult answered, ChangeAnswer answer)
+    {
+        // All runs of a recurring monitor share an operation ID, so the pending result may be that of a later run.
+        if (!_results.TryGetValue(answered.Entry.TransitionKey, out var result) || result.Change != answered)
+        {
+            return;
+        }
+
+        if (answer.Outcome is ChangeOutcome.Ok
+            || (answer.Outcome is ChangeOutcome.Fail { IsLate: false } && view() is { IsActive: true }))
+        {
+            _results.Remove(result.OperationId);
+        }
+        else if (answer.Request.RequestId == result.RequestId)
+        {
+            Send(result);
+        }
+    }
+
+    /// <summary>An operation result that is not committed yet.</summary>
+    /// <param name="OperationId">The ID of the operation's intent.</param>
+    /// <param name="Change">The result.</param>
+    /// <param name="Serial">A number that orders the results by the time at which their operations ended.</param>
+    /// <param name="RequestId">The ID of the latest proposal; empty if there has been none.</param>
+    private sealed record PendingResult(
+        string OperationId, CibChange.RecordResult Change, long Serial, string RequestId);
+}

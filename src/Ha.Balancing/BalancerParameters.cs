@@ -1,0 +1,92 @@
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Balancing;
+
+/// <summary>Converts between a balancer's keys and the parameters of ha:balancer, which are a stored format. A
+/// parameter has the key's name with underscores. The value of an object is its HOCON text on one line.</summary>
+internal static class BalancerParameters
+{
+    public static AgentMetadata Metadata { get; } = new()
+    {
+        Agent = BalancerReport.Agent,
+        ShortDescription = "A load balancer that uses nftables. Define it in the 'balancers' section of the configuration. The cluster creates one resource for each entry in that section",
+        Parameters = BalancerSchema.Balancer.Keys.Select(key => new AgentParameter
+        {
+            Name = NameOf(key.Name),
+            ShortDescription = key.Meaning.Replace("; required", "", StringComparison.Ordinal)
+                + (key.Kind == ValueKind.Object ? ". Write the value as an object in the syntax of cluster.conf (HOCON)" : ""),
+            IsRequired = key.Name == "listen",
+            IsReloadable = true,
+        }).ToValueList(),
+        Actions =
+        [
+            new AgentAction { Name = OperationName.Start, Timeout = TimeSpan.FromSeconds(20) },
+            new AgentAction { Name = OperationName.Stop, Timeout = TimeSpan.FromSeconds(20) },
+            new AgentAction
+            {
+                Name = OperationName.Monitor, Timeout = TimeSpan.FromSeconds(20), Interval = TimeSpan.FromSeconds(10),
+            },
+            new AgentAction { Name = OperationName.ReloadAgent, Timeout = TimeSpan.FromSeconds(20) },
+            new AgentAction { Name = "validate-all" },
+        ],
+    };
+
+    /// <summary>Returns the parameters for a balancer in a file.</summary>
+    public static IEnumerable<NameValue> Of(FileScope balancer) =>
+        from field in balancer.Fields
+        where field.Value is not HoconScalar { IsNull: true }
+            && BalancerSchema.Balancer.Keys.Any(key => key.Name == field.Name)
+        select new NameValue(
+            NameOf(field.Name),
+            field.Value is HoconScalar scalar ? scalar.Text : HoconWriter.Line(Requoted(field.Value)),
+            FileScope.OriginOf(field.At));
+
+    /// <summary>Reads a resource's balancer. Parameters in sets with a rule are ignored.</summary>
+    public static (Balancer? Balancer, string Error) Read(Primitive primitive) => Read(
+        primitive.Id, ValueMap<string>.Of(
+            from parameter in Metadata.Parameters
+            let value = primitive.Parameters.Where(set => set.Rule is null).EffectiveValue(parameter.Name)
+            where value is not null
+            select KeyValuePair.Create(parameter.Name, value)));
+
+    /// <summary>Reads a balancer. Returns null and the first error if the parameters are invalid.</summary>
+    public static (Balancer? Balancer, string Error) Read(string id, ValueMap<string> parameters)
+    {
+        var fields = new List<(string, HoconValue)>();
+        foreach (var key in BalancerSchema.Balancer.Keys)
+        {
+            if (parameters.GetValueOrDefault(NameOf(key.Name)) is not { } text)
+            {
+                continue;
+            }
+
+            if ((key.Kind == ValueKind.Object ? HoconDocument.ParseText(text).Root : HoconWriter.Text(text))
+                is not { } value)
+            {
+                return (null, $"the parameter '{NameOf(key.Name)}' of load balancer '{id}' has a syntax error: its value is not valid HOCON (the syntax of cluster.conf). "
+                    + "Correct the value, or define the load balancer in the 'balancers' section of cluster.conf, where errors are reported with their line");
+            }
+
+            fields.Add((key.Name, value));
+        }
+
+        var context = new ReadContext();
+        var balancer = BalancerReader.Read(id, new FileScope(HoconWriter.Object(fields), id, context));
+        var error = context.Diagnostics.Items.FirstOrDefault(item => item.Severity == Severity.Error);
+        return (balancer, error is null ? "" : error.Fix.Length > 0 ? $"{error.Message}; {error.Fix}" : error.Message);
+    }
+
+    private static string NameOf(string key) => key.Replace('-', '_');
+
+    // A value that was concatenated or substituted may need quotes that it did not have in the file.
+    private static HoconValue Requoted(HoconValue value) => value switch
+    {
+        HoconObject body => HoconWriter.Object(body.Fields.Select(field => (field.Name, Requoted(field.Value)))),
+        HoconArray list => HoconWriter.List(list.Items.Select(Requoted)),
+        HoconScalar { IsNull: false } scalar => HoconWriter.Text(scalar.Text),
+        _ => value,
+    };
+}

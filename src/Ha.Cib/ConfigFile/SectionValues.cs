@@ -1,0 +1,58 @@
+using Ha.Hocon;
+
+namespace Ha.InformationBase.ConfigFile;
+
+/// <summary>Reads the kinds of values that the sections of built-in agents have in common.</summary>
+internal static class SectionValues
+{
+    // Reads USER or USER:GROUP. Whether the account exists is checked later, on the host.
+    public static string AccountOf(FileScope scope, string name)
+    {
+        var text = scope.Text(name) ?? "";
+        if (text.Length > 0 && (text.Split(':') is not [{ Length: > 0 }, ..] and not [_, { Length: > 0 }]
+            || text.Split(':').Any(part => NameChecks.Problem(part) is not null)))
+        {
+            ReportError(scope, name, $"{scope.Join(name)} is '{text}', which is not a valid account name", "use USER or USER:GROUP");
+        }
+
+        return text;
+    }
+
+    public static int? InRange(FileScope scope, string name, int min, int max)
+    {
+        if (scope.Integer(name) is not { } number)
+        {
+            return null;
+        }
+
+        if (number >= min && number <= max)
+        {
+            return number;
+        }
+
+        scope.Diagnostics.Error(
+            "HA2011", scope.PlaceOf(name), $"{scope.Join(name)} is '{number}', which is out of range", $"use a number from {min} to {max}");
+        return null;
+    }
+
+    public static TimeSpan? DurationInRange(FileScope scope, string name, TimeSpan min, TimeSpan max)
+    {
+        if (scope.Duration(name) is not { } length)
+        {
+            return null;
+        }
+
+        if (length >= min && length <= max)
+        {
+            return length;
+        }
+
+        ReportError(
+            scope, name, $"{scope.Join(name)} is '{HoconUnits.Show(length)}', which is out of range",
+            $"use a duration from {HoconUnits.Show(min)} to {HoconUnits.Show(max)}");
+        return null;
+    }
+
+    public static void ReportError(FileScope scope, string name, string what, string fix) =>
+        scope.Diagnostics.Error("HA2011", scope.PlaceOf(name), what, fix);
+}

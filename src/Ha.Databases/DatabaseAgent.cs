@@ -1,0 +1,153 @@
+using System.Diagnostics.CodeAnalysis;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.Metadata;
+
+namespace Ha.Databases;
+
+/// <summary>The base class of agents for single-primary databases. It keeps one instance per resource and dispatches
+/// each operation to it.</summary>
+/// <typeparam name="TSettings">The parsed resource parameters.</typeparam>
+/// <typeparam name="TAdapter">The adapter for this kind of database.</typeparam>
+/// <param name="metadata">The agent's metadata.</param>
+internal abstract class DatabaseAgent<TSettings, TAdapter>(
+    IClusterFacts facts, TimeProvider time, Action<string> log, AgentMetadata metadata) : IResourceAgents, IDisposable
+    where TSettings : class
+    where TAdapter : class, IDatabaseAdapter
+{
+    private readonly ValueList<string>? _restartParameters = ReloadSupport.RestartParametersOf(metadata);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, DatabaseInstance> _instances = new(StringComparer.Ordinal);
+
+    /// <summary>Called with a resource's ID when its server process exits, so that a monitor runs
+    /// immediately.</summary>
+    public Action<string>? ServerEnded { get; init; }
+
+    /// <inheritdoc/>
+    public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
+    {
+        var began = time.GetTimestamp();
+        var (code, reason) = await Dispatch(request, cancel);
+        return new AgentResult(
+            code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
+            SafeText.Of(reason), time.GetElapsedTime(began))
+        {
+            RestartParameters = ReloadSupport.LeavesRunning(request, code) ? _restartParameters : null,
+        };
+    }
+
+    /// <summary>Stops all reconcile loops. The servers keep running, and the next daemon process adopts them.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            foreach (var instance in _instances.Values)
+            {
+                instance.Dispose();
+            }
+
+            _instances.Clear();
+        }
+    }
+
+    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
+    protected abstract (TSettings? Settings, string Error) Read(ValueMap<string> parameters);
+
+    /// <summary>Returns the name of the account that the server runs as.</summary>
+    protected abstract string UserOf(TSettings settings);
+
+    /// <summary>Applies new settings to an existing adapter.</summary>
+    /// <returns>False if they name a different data directory, which requires a new adapter.</returns>
+    protected abstract bool TryUpdateSettings(TAdapter adapter, TSettings settings);
+
+    /// <summary>Creates the adapter for a resource.</summary>
+    protected abstract TAdapter CreateAdapter(TSettings settings, ServerContext context);
+
+    private async Task<(int Code, string Reason)> Dispatch(AgentRequest request, CancellationToken cancel)
+    {
+        if (request.Action is OperationName.Notify)
+        {
+            return (OcfExit.Ok, "");
+        }
+
+        var (settings, error) = Read(request.Parameters);
+        if (settings is null)
+        {
+            return request.Action == OperationName.Stop ? await StopKnown(request) : (OcfExit.Misconfigured, error);
+        }
+
+        if (!TryFind(InstanceId.ResourceOf(request.ResourceId), settings, request.Action == OperationName.Monitor,
+            out var instance, out var missing))
+        {
+            return (OcfExit.NotInstalled, missing);
+        }
+
+        try
+        {
+            return request.Action switch
+            {
+                OperationName.Start => await instance.Start(request.Timeout, cancel),
+                OperationName.Stop => await instance.Stop(request.Timeout),
+                OperationName.Promote => await instance.Promote(request.Timeout, cancel),
+                OperationName.Demote => await instance.Demote(request.Timeout),
+                OperationName.Monitor => await instance.Monitor(request.Interval == TimeSpan.Zero, cancel),
+
+                // TryFind has already passed the new settings to the adapter.
+                OperationName.ReloadAgent => (OcfExit.Ok, ""),
+                "validate-all" => await instance.Adapter.CheckInstalled(cancel) is { Length: > 0 } absent
+                    ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
+                _ => (OcfExit.Unimplemented, $"{metadata.Agent} does not support the action {SafeText.Of(request.Action)}"),
+            };
+        }
+        catch (Exception e) when (instance.IsExpected(e))
+        {
+            return (OcfExit.Failed, e.Message);
+        }
+    }
+
+    // A failed stop would fence the node. No server was started with invalid parameters, but one that was started with
+    // earlier ones may still be running.
+    private async Task<(int Code, string Reason)> StopKnown(AgentRequest request)
+    {
+        DatabaseInstance? known;
+        lock (_gate)
+        {
+            known = _instances.GetValueOrDefault(InstanceId.ResourceOf(request.ResourceId));
+        }
+
+        return known is null ? (OcfExit.Ok, "") : await known.Stop(request.Timeout);
+    }
+
+    private bool TryFind(
+        string id, TSettings settings, bool isOften, [NotNullWhen(true)] out DatabaseInstance? instance,
+        out string missing)
+    {
+        lock (_gate)
+        {
+            var known = _instances.GetValueOrDefault(id);
+
+            // Monitors reuse the cached account, because they run often and a lookup reads /etc/passwd.
+            (var account, missing) = isOften && known is not null && known.Adapter.Server.Account is var seen
+                && seen.Name == UserOf(settings) ? (seen, "") : ServerAccount.Find(UserOf(settings));
+            instance = null;
+            if (account is null)
+            {
+                return false;
+            }
+
+            if (known is not null && known.Adapter.Server.Account == account
+                && TryUpdateSettings((TAdapter)known.Adapter, settings))
+            {
+                instance = known;
+                return true;
+            }
+
+            known?.Dispose();
+            var context = new ServerContext(
+                account, new InstanceFacts(facts, id, metadata.Agent.Type), time, text => log($"{id}: {text}"));
+            _instances[id] = instance = new DatabaseInstance(
+                CreateAdapter(settings, context), () => ServerEnded?.Invoke(id));
+            return true;
+        }
+    }
+}

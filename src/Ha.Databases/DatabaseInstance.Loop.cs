@@ -1,0 +1,409 @@
+using System.Globalization;
+using Ha.Resources.Agents;
+
+namespace Ha.Databases;
+
+/// <summary>The reconcile loop: observe, decide, act and publish.</summary>
+internal sealed partial class DatabaseInstance
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_urgentInterval = TimeSpan.FromMilliseconds(20);
+
+    // How often directories are measured and listed.
+
+    // The published lag is rounded down to one of these, because each change is a commit to the replicated log.
+    private static readonly int[] s_lagSteps = [0, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600];
+
+    private TimeSpan? _steppedAt;
+    private (long Serial, ulong SystemId, DataTrust Trust, bool IsRunning)? _volunteered;
+    private long _withoutQuorumAt;
+    private string _logged = "";
+    private string _restored = "";
+
+    // True while the agent itself stops, rewinds or replaces the server, whose silence is then no failure.
+    private volatile bool _isRepairing;
+
+    private volatile Warning? _warning;
+
+    // The note that was last published, and since when there has been one.
+    private sealed record Warning(string Text, TimeSpan Since);
+
+    private bool IsUrgent => _state.Role == ServerRole.Standby && _last.Action == DatabaseAction.Follow
+        && Adapter.IsUrgent;
+
+    // Returns whether this node has quorum, and records the last time when it did not.
+    private bool CheckQuorum()
+    {
+        var isActive = _facts.Cluster.IsActive;
+        if (!isActive)
+        {
+            Volatile.Write(ref _withoutQuorumAt, _server.Time.GetTimestamp());
+        }
+
+        return isActive;
+    }
+
+    private TimeSpan ObservedSilence()
+    {
+        CheckQuorum();
+        var at = Volatile.Read(ref _withoutQuorumAt);
+        return MonitorRules.ObservedSilence(_server.Silence, at == 0 ? null : _server.Time.GetElapsedTime(at));
+    }
+
+    // A connection that breaks during this pass must not fail a start, because the loop repeats the pass.
+    private async Task ReconcileNow(CancellationToken cancel)
+    {
+        _steppedAt = null;
+        try
+        {
+            await Reconcile(cancel);
+        }
+        catch (Exception e) when (Adapter.IsExpected(e))
+        {
+            _server.Log(SafeText.Of($"the first health check after the start of the database server failed, and will be repeated: {e.Message}"));
+        }
+    }
+
+    private async Task Reconcile(CancellationToken cancel)
+    {
+        var role = _state.Role;
+        if (!CheckQuorum()
+            || (_promotedAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.ClientGracePeriod))
+        {
+            return;
+        }
+
+        WatchProcess();
+        if (role != ServerRole.Standby)
+        {
+            // The poll of a promotion is withdrawn only now, so that the commit does not delay clients.
+            await _facts.SetPoll(null, cancel);
+        }
+
+        await _poll.Answer(role, cancel);
+        if (role == ServerRole.Standby)
+        {
+            await _poll.Prepare(cancel);
+        }
+
+        if (Now - _steppedAt < s_interval / 2 && !IsUrgent)
+        {
+            return;
+        }
+
+        _steppedAt = Now;
+        if (role != ServerRole.Stopped && _failure.Length == 0)
+        {
+            await Step(cancel);
+        }
+        else if (!_server.Process.Find())
+        {
+            await Adapter.Hold(cancel);
+        }
+        else
+        {
+            await Adapter.ObserveForeign(cancel);
+        }
+
+        await Volunteer(cancel);
+        await _kept.Manage(cancel);
+    }
+
+    private Task<string> FindUnservedAddresses() => Task.FromResult(
+        _facts.Cluster.VirtualAddressesOf(_facts.Resource) is [_, ..] addresses
+            ? string.Join(", ", ServerConnections.NotListenedOn(_server.Process.Id, addresses)) : "");
+
+    // The start action sets ignoresPause, so that entering maintenance mode does not interrupt a start in progress.
+    private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
+        CancellationToken cancel, bool ignoresPause = false)
+    {
+        _server.MarkQueried();
+        var observed = await Adapter.Observe(_state.Role, cancel);
+        if (_isRoleAssumed && observed.Phase == ServerPhase.Up && (await Adapter.Probe(cancel)).Role is { } found)
+        {
+            _isRoleAssumed = found != ServerRole.Primary;
+            observed = !_isRoleAssumed ? observed
+                : observed with { Failure = "the cluster assumed that this unresponsive server was still the primary. It now responds and is not a primary, so it counts as failed and needs recovery" };
+        }
+
+        if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
+        {
+            var problem = SafeText.Of($"the resource agent can no longer log in to the database server, so a failover or a restart of the ha daemon can fail ({refusal}). "
+                + "Restore the agent's database account, or update the resource's credentials");
+            observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
+        }
+
+        if (observed.Phase == ServerPhase.Up && _unserved.Poll(FindUnservedAddresses) is { Length: > 0 } addresses)
+        {
+            var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make the database server listen on all addresses, and restart it";
+            observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
+        }
+
+        var cluster = ignoresPause ? View() with { IsPaused = false } : View();
+        var server = DatabaseMachine.Qualify(observed, cluster);
+        if (cluster is { IsPrimaryUp: true, IsLastPrimary: false, IsPaused: false }
+            && (server.NeedsFirstCopy || server.Divergence is not null
+                || cluster.Request == DatabaseNames.RecloneRequest))
+        {
+            server = server with { HasRoomForCopy = await _kept.HasRoom(cancel) };
+        }
+
+        (_state, var decision) = DatabaseMachine.Step(Adapter.Policy, _state, cluster, server, Now);
+
+        _last = MonitorRules.KeepsLastResult(_state, server) && decision.Action == DatabaseAction.Wait
+            ? _last : decision;
+        return (server, decision);
+    }
+
+    private async Task Step(CancellationToken cancel)
+    {
+        var hadFailed = _last.Failure.Length > 0;
+        var (server, decision) = await Decide(cancel);
+        if (decision.Failure.Length > 0 && !hadFailed)
+        {
+            _ended();
+        }
+
+        if (decision.IsPaused)
+        {
+            await Watch(server, decision, cancel);
+            return;
+        }
+
+        EndPause();
+        if (decision.HasExited && _state.Role == ServerRole.Primary)
+        {
+            // The monitor publishes the score, which depends on whether a standby can take over.
+            return;
+        }
+
+        await RestoreSettings(decision, cancel);
+        if (server.Phase == ServerPhase.Down || server.Divergence is not null || decision.Action == DatabaseAction.Hold)
+        {
+            await Adapter.Hold(cancel);
+        }
+
+        if (decision.Action is DatabaseAction.Clone or DatabaseAction.Rewind or DatabaseAction.Restart)
+        {
+            await Publish(server, decision, "", cancel);
+            await Act(decision, cancel);
+            return;
+        }
+
+        var warning = await Act(decision, cancel);
+        if (!MonitorRules.KeepsLastResult(_state, server))
+        {
+            await Publish(server, decision, warning, cancel);
+        }
+    }
+
+    // Returns warnings for the administrator.
+    private async Task<string> Act(DatabaseDecision decision, CancellationToken cancel)
+    {
+        if (decision.Action is DatabaseAction.Hold or DatabaseAction.Seal or DatabaseAction.Kill
+            && decision.Problem != _logged)
+        {
+            _server.Log(_logged = decision.Problem);
+        }
+
+        switch (decision.Action)
+        {
+            case DatabaseAction.Lead:
+                return await Adapter.Lead(cancel);
+            case DatabaseAction.Follow:
+                await Adapter.Follow(cancel);
+                break;
+            case DatabaseAction.Launch:
+                var error = await Adapter.Launch(cancel);
+                _state = DatabaseMachine.Finish(_state, decision, new RepairResult(error), Now);
+                break;
+            case DatabaseAction.Rewind or DatabaseAction.Clone or DatabaseAction.Restart:
+                _isRepairing = true;
+                try
+                {
+                    await Repair(decision, cancel);
+                }
+                finally
+                {
+                    _isRepairing = false;
+                }
+
+                break;
+            case DatabaseAction.MarkChecked:
+                await MarkChecked(cancel);
+                break;
+            case DatabaseAction.Seal:
+                _failure = await Adapter.Seal(cancel);
+                break;
+            case DatabaseAction.Kill:
+                await _server.Kill(StopOutcome.Aborted, s_killTimeout);
+                break;
+            case DatabaseAction.Adopt when await Adapter.GetDataReport(cancel) is { } own:
+                await AdoptRunning(own, cancel);
+                break;
+        }
+
+        return "";
+    }
+
+    // The record promises nothing at first. The primary strengthens it as its standbys connect.
+    private async Task AdoptRunning(DataReport own, CancellationToken cancel)
+    {
+        var record = new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position);
+        var error = _facts.AcceptedLoss is null ? "" : await MarkUnchecked(own, _facts.Cluster.Nodes, cancel);
+        if (error.Length == 0 && (await _facts.CommitRecord(null, record, cancel)).Length == 0)
+        {
+            await Announce("the cluster now manages the database server that was already running as the primary; the server was not restarted", cancel);
+        }
+    }
+
+    private async Task<string> MarkUnchecked(DataReport own, IEnumerable<string> nodes, CancellationToken cancel)
+    {
+        var position = own.HasOwnLog ? UncheckedNodes.Incomparable : own.Position;
+        var error = own.HasOwnLog ? await _facts.UpdateOption(DatabaseNames.Origin, _ => own.OwnLog, cancel) : "";
+        return error.Length > 0 ? error : await _facts.UpdateOption(
+            DatabaseNames.Unchecked,
+            list => UncheckedNodes.Without(UncheckedNodes.With(list, nodes, position), own.Node), cancel);
+    }
+
+    private async Task Repair(DatabaseDecision decision, CancellationToken cancel)
+    {
+        var before = _state;
+        var isRequested = decision.Action == DatabaseAction.Restart
+            || (decision.Action == DatabaseAction.Clone && before.IsRecloning);
+
+        // The monitor must not mistake the agent's own stop of the server for a failure.
+        _state = before with { WasUp = false };
+        var result = decision.Action switch
+        {
+            DatabaseAction.Restart => new RepairResult(MonitorRules.OfStop(await Adapter.Stop(_stopTimeout)).Warning),
+            DatabaseAction.Rewind => await Adapter.Rewind(cancel),
+            _ => await Clone(decision, cancel),
+        };
+        cancel.ThrowIfCancellationRequested();
+        _state = DatabaseMachine.Finish(before, decision, result, Now);
+        if (result.Error.Length > 0 && result.Error != before.LastError)
+        {
+            _server.Log(result.Error);
+        }
+
+        _last = result.Error.Length > 0 ? decision with { Problem = result.Error } : decision;
+        var done = decision.Action == DatabaseAction.Restart
+            ? DatabaseNames.RestartRequest : DatabaseNames.RecloneRequest;
+
+        // The administrator may have made another request meanwhile.
+        if (isRequested && (result.Error.Length == 0 || decision.Action == DatabaseAction.Restart)
+            && _facts.Published(_facts.Cluster.Self, DatabaseNames.Request) == done)
+        {
+            await _facts.Publish(DatabaseNames.Request, null, cancel);
+        }
+    }
+
+    private async Task<RepairResult> Clone(DatabaseDecision decision, CancellationToken cancel)
+    {
+        var name = KeptData.NameOf(_server.Time.GetUtcNow(), decision.PinsOldData);
+        if (decision.Cause is { } cause && cause.Reason != _logged)
+        {
+            _server.Log($"this node cannot replicate until its data is replaced with a new copy of the primary's data. The cluster now tries to make that copy. Cause: {_logged = cause.Reason}");
+        }
+
+        var earlier = _kept.Paths();
+        var result = await Adapter.Clone(name, cancel);
+        if (result.Error.Length > 0)
+        {
+            return result;
+        }
+
+        await MarkChecked(cancel);
+        if (_kept.Paths().Except(earlier).FirstOrDefault() is { } kept)
+        {
+            var warning = decision.PinsOldData && !_state.IsRecloning
+                ? ". The previous data may have writes that the primary lacks, so it is kept until you run 'ha db purge'" : "";
+            await Announce($"this node's data was replaced with a copy of the primary's; the previous data is in {kept}{warning}", cancel);
+            await _kept.Remove(RepairRules.Expired(KeptDataManager.NamesOf(earlier), needsRoom: false), cancel);
+        }
+
+        _kept.Invalidate();
+        _logged = "";
+        return result;
+    }
+
+    private Task<string> MarkChecked(CancellationToken cancel) => _facts.UpdateOption(
+        DatabaseNames.Unchecked, list => UncheckedNodes.Without(list, _facts.Cluster.Self), cancel);
+
+    private async Task RestoreSettings(DatabaseDecision decision, CancellationToken cancel)
+    {
+        var problems = string.Join("; ", decision.Restore.Select(drift => drift.Problem));
+        foreach (var drift in decision.Restore)
+        {
+            var error = await Adapter.Restore(drift, cancel);
+            if (problems != _restored)
+            {
+                await Announce(
+                    error.Length == 0 ? $"the cluster has corrected {drift.Name}, which resolves the earlier warning \"{drift.Problem}\""
+                        : $"the cluster could not correct {drift.Name}, so the warning \"{drift.Problem}\" still applies. Cause: {error}",
+                    cancel);
+            }
+        }
+
+        _restored = problems;
+    }
+
+    private async Task Publish(ServerView server, DatabaseDecision decision, string warning, CancellationToken cancel)
+    {
+        if (!_poll.HasOpenPoll || decision.Score is not > 0)
+        {
+            await _facts.PublishScore(decision.Score, cancel);
+        }
+
+        var restart = server.Phase != ServerPhase.Up ? "" : server.RestartReason.Length > 0 ? server.RestartReason
+            : _server.Process.IsOutdated ? "the database server's package was upgraded after the server started" : "";
+        var note = NoteOf(decision, warning);
+        _warning = note.Length == 0 ? null : new Warning(note, _warning?.Since ?? Now);
+        await Task.WhenAll(
+            _facts.PublishNote(note, cancel), PublishService(decision, restart, cancel),
+            _facts.Publish(
+                DatabaseNames.RejectedBy, server.RejectedBy.IsEmpty ? null : string.Join(' ', server.RejectedBy),
+                cancel),
+            decision.DropsRequest ? _facts.Publish(DatabaseNames.Request, null, cancel) : Task.CompletedTask);
+    }
+
+    private string NoteOf(DatabaseDecision decision, string warning) => string.Join(
+        "; ", decision.Notes.Prepend(warning).Prepend(_awaitsMonitor ? decision.Problem : "").Where(note => note.Length > 0));
+
+    private Task PublishService(DatabaseDecision decision, string restart, CancellationToken cancel) => Task.WhenAll(
+        _facts.PublishReadable(decision.IsReadable, cancel),
+        _facts.Publish(DatabaseNames.RestartPending, restart.Length > 0 ? SafeText.Of(restart) : null, cancel),
+        _facts.Publish(
+            DatabaseNames.Lag,
+            decision.Lag is { } lag
+                ? s_lagSteps.Last(step => step <= lag.TotalSeconds).ToString(CultureInfo.InvariantCulture) : null,
+            cancel));
+
+    // Publishes this node's position without being asked, where the scores depend on it: before the first promotion,
+    // and when a server may have lost transactions and there is no primary to recover them from.
+    private async Task Volunteer(CancellationToken cancel)
+    {
+        var record = _facts.Record;
+        var isNeeded = record is null || (_state.Role == ServerRole.Standby && _last.Score is not > 100
+            && _server.Process.IsAlive() && _facts.PrimaryAt(record.Primary) is null);
+        if (!isNeeded || _facts.OpenPolls.Any() || await _poll.Report(cancel) is not { } own
+            || (record is not null && own.Trust != DataTrust.Partial))
+        {
+            return;
+        }
+
+        var current = (record?.Serial ?? 0, own.SystemId, own.Trust, _server.Process.IsAlive());
+        if ((_volunteered != current || _facts.Published(own.Node, "position") is null)
+            && (await _facts.PublishPosition("first", own, cancel)).Length == 0)
+        {
+            _volunteered = current;
+        }
+    }
+
+    private Task<string> Announce(string text, CancellationToken cancel)
+    {
+        _server.Log(text);
+        return _facts.PublishEvent(text, cancel);
+    }
+}

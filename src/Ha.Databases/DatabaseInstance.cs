@@ -1,0 +1,470 @@
+using Ha.Resources.Agents;
+using static Ha.InformationBase.Model.OcfExit;
+
+namespace Ha.Databases;
+
+/// <summary>One database resource on this host. It executes the scheduler's actions, which return an OCF exit code and
+/// an exit reason. Between actions, it runs <see cref="DatabaseMachine"/> and has the adapter carry out its
+/// decisions.</summary>
+internal sealed partial class DatabaseInstance : IDisposable
+{
+    // The fraction of an operation's timeout that the adapter may use. The rest is reserved for publishing the new
+    // state.
+    private const double AdapterShare = 0.95;
+
+    private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(10);
+    private static readonly DatabaseDecision s_joining = new(DatabaseAction.Wait, "the server is being set up as a replica");
+    private static readonly DatabaseDecision s_idle = new(DatabaseAction.Wait);
+
+    private readonly DatabaseServer _server;
+    private readonly InstanceFacts _facts;
+    private readonly PromotionPoll _poll;
+    private readonly KeptDataManager _kept;
+    private readonly FailoverTimings _timings;
+    private readonly ServerLock _serverLock = new();
+    private readonly PeriodicCheck<string> _login;
+    private readonly PeriodicCheck<string> _unserved;
+    private readonly Action _ended;
+    private readonly long _origin;
+
+    // Written under the server lock. Monitors read them without it, because a copy can hold the lock for hours.
+    private volatile DatabaseState _state = new();
+    private volatile DatabaseDecision _last = s_idle;
+    private volatile string _failure = "";
+
+    private FinalPosition? _final;
+    private TimeSpan _stopTimeout = TimeSpan.FromSeconds(60);
+    private long? _promotedAt;
+    private long? _busyAt;
+    private int _watched;
+
+    // True from a start until the next monitor. The result of a start cannot say that the replica is degraded, so the
+    // node's note does.
+    private volatile bool _awaitsMonitor;
+
+    // True while a server counts as the primary only because of the record, until it first responds.
+    private bool _isRoleAssumed;
+
+    /// <summary>Creates the instance and starts its reconcile loop.</summary>
+    /// <param name="ended">Called when the server exits or fails, so that a monitor runs immediately.</param>
+    public DatabaseInstance(IDatabaseAdapter adapter, Action ended)
+    {
+        (Adapter, _server, _facts, _ended) = (adapter, adapter.Server, adapter.Server.Facts, ended);
+        _origin = _server.Time.GetTimestamp();
+        _login = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
+        _unserved = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
+        _kept = new KeptDataManager(adapter, () => Now, text => Announce(text, _serverLock.Stopping));
+        _poll = new PromotionPoll(adapter, View);
+        _timings = new FailoverTimings(_facts, _server.Time, _server.Log, adapter.CountCommits);
+        _ = Task.Run(() => _serverLock.RunLoop(
+            _facts.Cluster, _server.Time, Reconcile, () => IsUrgent ? s_urgentInterval : s_interval, IsExpected,
+            _server.Log));
+    }
+
+    public IDatabaseAdapter Adapter { get; }
+
+    private TimeSpan Now => _server.Time.GetElapsedTime(_origin);
+
+    // The last position of a primary that was restarted or demoted outside the cluster may not be the highest it had.
+    private bool IsIntactPrimary =>
+        _state.Role == ServerRole.Primary && _last.Failure.Length == 0 && _server.Process.Find();
+
+    /// <summary>True if the exception is an expected failure rather than a bug.</summary>
+    public bool IsExpected(Exception failure) => failure is UnauthorizedAccessException || Adapter.IsExpected(failure);
+
+    /// <summary>Starts the server as a replica. Waits only for a normal startup: a copy, a long recovery or the wait
+    /// for a primary continues in the background, so that it does not block a promotion on another node.</summary>
+    public async Task<(int Code, string Reason)> Start(TimeSpan limit, CancellationToken cancel)
+    {
+        var missing = await Adapter.CheckInstalled(cancel);
+        if ((missing.Length > 0 ? missing : await Adapter.CheckBeforeStart(cancel)) is { Length: > 0 } refusal)
+        {
+            return (NotInstalled, refusal);
+        }
+
+        var began = Now;
+        using var locked = await _serverLock.Interrupt();
+        _stopTimeout = limit > _stopTimeout ? limit : _stopTimeout;
+        if (_server.Process.Find() && await Adapter.Probe(cancel) is var found
+            && found is not (ServerRole.Standby or null, ""))
+        {
+            _server.Log("stopping the database server that is already running, because "
+                + (found.Failure.Length > 0 ? found.Failure : "that server is a primary, and the resource must start as a replica"));
+            if (await Adapter.Stop(limit / 2) == StopOutcome.Stuck)
+            {
+                return (Failed, "a database server is already running on this node, and even SIGKILL did not stop it");
+            }
+        }
+
+        Enter(ServerRole.Standby);
+        _awaitsMonitor = true;
+        var (server, decision) = await Decide(cancel, ignoresPause: true);
+        if (decision.Action == DatabaseAction.Launch)
+        {
+            await Act(decision, cancel);
+            (server, decision) = await Decide(cancel);
+            while (server.Phase == ServerPhase.Silent && Now - began < limit / 2)
+            {
+                await Task.Delay(s_readyInterval, _server.Time, cancel);
+                (server, decision) = await Decide(cancel);
+            }
+
+            // A full disk or unusable data is not a failed start, because the reconcile loop deals with both.
+            if (server is { Phase: ServerPhase.Down, DiskWarning: "", Divergence: null })
+            {
+                Enter(ServerRole.Stopped);
+                return (Failed, decision.Problem);
+            }
+        }
+
+        if (decision.Action is not (DatabaseAction.Clone or DatabaseAction.Rewind))
+        {
+            await ReconcileNow(cancel);
+        }
+
+        await WithDeadline(later => _awaitsMonitor && _last.Problem.Length > 0
+            ? _facts.PublishNote(NoteOf(_last, ""), later) : Task.CompletedTask);
+        return (Ok, "");
+    }
+
+    /// <summary>Stops the server.</summary>
+    public async Task<(int Code, string Reason)> Stop(TimeSpan limit)
+    {
+        var began = Now;
+        var interrupting = _serverLock.Interrupt();
+        var wasKilled = await KillUnlessRepairEnds(interrupting, limit);
+        using var locked = await interrupting;
+        var wasPrimary = IsIntactPrimary;
+        _stopTimeout = limit;
+        Enter(ServerRole.Stopped);
+        var publishing = PublishDemotion(score: null);
+        var outcome = await OrKill(Adapter.Stop((limit - (Now - began)) * AdapterShare));
+        var (code, reason, warning) = MonitorRules.OfStop(
+            wasKilled && outcome != StopOutcome.Stuck ? StopOutcome.TimedOut : outcome);
+        if (wasPrimary && outcome == StopOutcome.Clean)
+        {
+            await RecordFinalPosition();
+        }
+
+        await publishing;
+        await WithDeadline(cancel => Task.WhenAll(
+            Adapter.Hold(cancel), _facts.PublishNote(warning, cancel), PublishService(s_idle, "", cancel),
+            warning.Length == 0 ? Task.CompletedTask : Announce(warning, cancel),
+            _final is { } final && final.Serial == _facts.Record?.Serial && _facts.Cluster.IsActive
+                ? _facts.UpdateOption(DatabaseNames.Stopped, _ => final.Text, cancel) : Task.CompletedTask));
+        return (code, reason);
+    }
+
+    /// <summary>Demotes the primary. If that stops the server, the reconcile loop restarts it as a replica.</summary>
+    public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
+    {
+        if (_state.Role != ServerRole.Primary && !Adapter.WasWritable && _server.Process.Find())
+        {
+            return (Ok, "");
+        }
+
+        var began = Now;
+        using var locked = await _serverLock.Interrupt();
+        var wasPrimary = IsIntactPrimary;
+        Enter(ServerRole.Standby);
+
+        // Keep the Unfit score that a monitor published when the server exited. Changing it would cost another commit
+        // while clients wait for the failover.
+        var isUnfit = _facts.ScoreOf(_facts.Cluster.Self) == PromotionScoreRules.Unfit;
+        var publishing = PublishDemotion(isUnfit ? PromotionScoreRules.Unfit : null);
+        var outcome = await OrKill(Adapter.Demote((limit - (Now - began)) * AdapterShare));
+        if (wasPrimary && outcome == StopOutcome.Clean)
+        {
+            await RecordFinalPosition();
+        }
+
+        await publishing;
+        Enter(ServerRole.Standby);
+        return MonitorRules.OfDemotion(outcome);
+    }
+
+    /// <summary>Promotes the server: compares its data with the other nodes', commits the new record, and only then
+    /// enables writes.</summary>
+    public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
+    {
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_state.Role == ServerRole.Primary && _last.Failure.Length == 0 && _server.Process.IsAlive())
+        {
+            return (Ok, "");
+        }
+
+        if (!_server.Process.Find())
+        {
+            return (Failed, _last.Problem.Length > 0 ? _last.Problem : "the server is not running");
+        }
+
+        if (await TakeOver(limit / 2, cancel) is { Length: > 0 } error)
+        {
+            _server.Log($"promotion failed: {error}");
+            return (Failed, error);
+        }
+
+        _server.MarkReplied();
+        Enter(ServerRole.Primary, isPromoted: true);
+        WatchProcess();
+        return (Ok, "");
+    }
+
+    /// <summary>Returns the OCF status, based on whether the process exists and on the latest decision. This normally
+    /// takes microseconds.</summary>
+    /// <param name="isProbe">True to omit a primary's warning. A probe's exit code stays in the history as the
+    /// record of the role.</param>
+    /// <param name="cancel">Cancels the operation.</param>
+    public async Task<(int Code, string Reason)> Monitor(bool isProbe, CancellationToken cancel)
+    {
+        _awaitsMonitor = false;
+        if (_server.Process.IsAlive() || _server.Process.Find())
+        {
+            if (_state.Role == ServerRole.Stopped)
+            {
+                await Attach(cancel);
+            }
+
+            var silence = _isRepairing ? TimeSpan.Zero : ObservedSilence();
+            _busyAt = silence > TimeSpan.FromSeconds(1) && Adapter.IsBusy ? _server.Time.GetTimestamp() : _busyAt;
+            var running = MonitorRules.OfRunning(
+                Adapter.Policy, _state.Role, _failure.Length > 0 ? _last with { Failure = _failure } : _last, silence,
+                isBusy: _server.Unanswered <= Adapter.Policy.SilenceTimeout
+                    || (_busyAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.SilenceTimeout),
+                isDiskFull: silence > Adapter.Policy.SilenceTimeout && _server.DiskWarning().Length > 0,
+                lastError: _server.LastError);
+            return !isProbe && _warning is { } warning
+                ? MonitorRules.WithWarning(running, warning.Text, Now - warning.Since) : running;
+        }
+
+        var state = _state;
+        var result = MonitorRules.OfStopped(
+            state, _last, isDiskFull: state.Role == ServerRole.Standby && _server.DiskWarning().Length > 0);
+        if (state.Role == ServerRole.Primary)
+        {
+            await HandleExitOfPrimary();
+        }
+        else if (state.Role == ServerRole.Standby && result.Code == NotRunning)
+        {
+            // The scheduler now considers the server stopped, so the reconcile loop must not start it again.
+            using var locked = await _serverLock.Interrupt();
+            Enter(ServerRole.Stopped);
+            _server.ClearStatus();
+            _ = WithDeadline(later => Task.WhenAll(
+                _facts.PublishScore(null, later), PublishService(s_idle, "", later)));
+        }
+
+        return result;
+    }
+
+    /// <summary>Ends the reconcile loop. The server keeps running.</summary>
+    public void Dispose()
+    {
+        _serverLock.Dispose();
+        _server.Dispose();
+    }
+
+    // A failed stop would get the node fenced, so an error such as a full disk must not end it.
+    private async Task<StopOutcome> OrKill(Task<StopOutcome> stopping)
+    {
+        try
+        {
+            return await stopping;
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            _server.Log(SafeText.Of($"the orderly shutdown failed, so any remaining server process is killed: {e.Message}"));
+            return await _server.Kill(StopOutcome.Aborted, s_killTimeout);
+        }
+    }
+
+    // A restart or a re-clone may be waiting for a shutdown with a longer time limit than that of the stop.
+    private async Task<bool> KillUnlessRepairEnds(Task interrupting, TimeSpan limit)
+    {
+        if (!_isRepairing
+            || await Task.WhenAny(interrupting, Task.Delay(MonitorRules.GraceOf(limit), _server.Time)) == interrupting)
+        {
+            return false;
+        }
+
+        await _server.Kill(StopOutcome.TimedOut, TimeSpan.Zero);
+        return true;
+    }
+
+    private ClusterView View() => _facts.View(_final);
+
+    private void Enter(ServerRole role, bool isPromoted = false)
+    {
+        (_state, _failure) = (DatabaseMachine.Enter(_state, role, Now), "");
+        _last = role == ServerRole.Standby ? s_joining : s_idle;
+        (_isRoleAssumed, _warning) = (false, null);
+        _promotedAt = isPromoted ? _server.Time.GetTimestamp() : null;
+        Adapter.Reset(isPromoted);
+    }
+
+    // Takes over a server that was already running when this daemon started.
+    private async Task Attach(CancellationToken cancel)
+    {
+        using var locked = await _serverLock.Acquire(cancel);
+        if (_state.Role != ServerRole.Stopped || !_server.Process.Find())
+        {
+            return;
+        }
+
+        var (found, failure) = await Adapter.Probe(cancel);
+        if (found is { } role)
+        {
+            _server.Log($"found a running {(role == ServerRole.Primary ? "primary" : "replica")} database server on this node");
+            Enter(role);
+            if (failure.Length == 0)
+            {
+                await Decide(cancel);
+            }
+
+            if (role == ServerRole.Primary && _facts.Record is null)
+            {
+                // Without a score, the scheduler would demote a primary that can be adopted as it is.
+                await _facts.PublishScore(PromotionScoreRules.Primary, cancel);
+            }
+        }
+        else if (failure.Length == 0 && _facts.Record is { } record)
+        {
+            await AttachSilent(record.Primary == _facts.Cluster.Self && Adapter.MayBePrimary, cancel);
+        }
+
+        _failure = failure;
+    }
+
+    // A busy primary must not be reported as a replica, or the scheduler would promote another server without demoting
+    // this one. It gets the usual time to respond.
+    private async Task AttachSilent(bool isPrimary, CancellationToken cancel)
+    {
+        _server.Log($"found a running database server that does not respond. Based on its last known role, the cluster treats it as {(isPrimary ? "the primary" : "a replica")}");
+        Enter(isPrimary ? ServerRole.Primary : ServerRole.Standby);
+        if (isPrimary)
+        {
+            (_state, _isRoleAssumed) = (_state with { WasUp = true }, true);
+            _server.MarkReplied();
+            await _facts.PublishScore(PromotionScoreRules.Primary, cancel);
+        }
+    }
+
+    // Lowers the promotion score before the scheduler runs, so that a standby is promoted. If no standby can take over,
+    // the score is only removed, and this node is later restarted as the primary.
+    private async Task HandleExitOfPrimary()
+    {
+        _server.Log("the server process has exited");
+        using var locked = await _serverLock.Interrupt();
+        if (_state.Role == ServerRole.Primary)
+        {
+            var score = ReadinessRules.HasSuccessors(Adapter.Policy, View()) ? PromotionScoreRules.Unfit : (int?)null;
+            Enter(ServerRole.Stopped);
+
+            // The changes are proposed before the monitor's result, so there is no need to wait for their commit.
+            _ = PublishDemotion(score);
+            Adapter.OnExit();
+            _server.ClearStatus();
+        }
+    }
+
+    private async Task<string> TakeOver(TimeSpan limit, CancellationToken cancel)
+    {
+        _timings.Begin();
+        var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
+        if (allowed is not var (own, answer))
+        {
+            return error;
+        }
+
+        var seen = _facts.Record;
+        (var record, error) = await Adapter.PreparePromotion(
+            DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
+        error = record is null ? error : await MarkUnchecked(own, answer.Unchecked, cancel);
+        if (error.Length == 0 && seen is not null && DatabaseMachine.IsLossy(Adapter.Policy, own, answer))
+        {
+            error = await _facts.UpdateOption(
+                DatabaseNames.LossyEra, _ => FormattableString.Invariant($"{seen.Reached.Timeline}"), cancel);
+        }
+
+        if (record is null || error.Length > 0)
+        {
+            return error;
+        }
+
+        _timings.Chosen();
+        var committing = _facts.CommitRecord(seen, record, cancel);
+        error = await Adapter.RequireStandbys(record, limit, cancel);
+        var refused = await committing;
+        if (refused.Length > 0 || error.Length > 0)
+        {
+            return refused.Length > 0 ? "the server was not promoted, because the agent could not make sure that the CIB records this node as the new primary. "
+                + $"Cause: {refused}" : error;
+        }
+
+        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
+        // a standby with a higher score. A new database is degraded from the start, because it has no standby yet.
+        _timings.Committed();
+        var publishing = Task.WhenAll(
+            _facts.PublishScore(PromotionScoreRules.Primary, cancel),
+            seen is null || answer.IsLossAccepted
+                ? _facts.PublishNote(ReadinessRules.FailoverRisk(View() with { Scores = [] }), cancel)
+                : Task.FromResult(""),
+            answer.IsLossAccepted ? _facts.ClearSharedAcceptLoss(seen?.Serial ?? 0, cancel) : Task.FromResult(""));
+        error = await Adapter.EnableWrites(record, limit, cancel);
+        await publishing;
+        if (error.Length == 0)
+        {
+            _timings.Promoted();
+            _poll.Succeeded();
+        }
+
+        return error;
+    }
+
+    // Starts publishing the final position before the action's result is reported, so that the next candidate has it.
+    private Task RecordFinalPosition() => WithDeadline(async cancel =>
+    {
+        if (_facts.Record is { } record && record.Primary == _facts.Cluster.Self
+            && await Adapter.GetDataReport(cancel) is { IsAtRest: true, Trust: DataTrust.Complete } own
+            && own.SystemId == record.SystemId)
+        {
+            _final = new FinalPosition(record.Serial, own.Position);
+            _ = WithDeadline(later => _facts.PublishFinalPosition(record, own, later));
+        }
+    });
+
+    private Task PublishDemotion(int? score) =>
+        WithDeadline(cancel => Task.WhenAll(_facts.PublishScore(score, cancel), _facts.ClearPrimary(cancel)));
+
+    private async Task WithDeadline(Func<CancellationToken, Task> publish)
+    {
+        using var deadline = new CancellationTokenSource(s_publishTimeout, _server.Time);
+        try
+        {
+            await publish(deadline.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            // The cluster is unavailable. The reconcile loop publishes the attributes again later.
+        }
+    }
+
+    private void WatchProcess()
+    {
+        if (_server.Process.IsAlive() && _server.Process.Id != _watched)
+        {
+            _watched = _server.Process.Id;
+            ServerProcess.NotifyOnExit(
+                _watched,
+                () =>
+                {
+                    Adapter.OnExit();
+                    _ended();
+                },
+                _serverLock.Stopping);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+namespace Ha.Databases;
+
+/// <summary>The names of the node attributes and cluster options that the database agents share with the commands and
+/// the status. They are a stored format.</summary>
+public static class DatabaseNames
+{
+    /// <summary>Cluster option: the <see cref="SyncRecord"/>.</summary>
+    public const string Record = "record";
+
+    /// <summary>Cluster option: the <see cref="AcceptedLoss"/>.</summary>
+    public const string AcceptLoss = "accept-loss";
+
+    /// <summary>Cluster option: the <see cref="FinalPosition"/> of a primary that was stopped.</summary>
+    public const string Stopped = "stopped";
+
+    /// <summary>Cluster option: the <see cref="UncheckedNodes"/>.</summary>
+    public const string Unchecked = "unchecked";
+
+    /// <summary>Cluster option: the <see cref="DataReport.OwnLog"/> of the data that was last adopted.</summary>
+    public const string Origin = "origin";
+
+    /// <summary>Cluster option: the <see cref="ClusterView.LossyEra"/>.</summary>
+    public const string LossyEra = "lossy";
+
+    /// <summary>Cluster option: the serial of a record that an absent node may have replaced in its own log; see
+    /// <see cref="ClusterView.MayBeOutdated"/>.</summary>
+    public const string Outdated = "outdated";
+
+    /// <summary>Cluster option: the databases that a MariaDB or MySQL primary has.</summary>
+    public const string Databases = "databases";
+
+    /// <summary>Node attribute: set while the node's server is the primary.</summary>
+    public const string Primary = "primary";
+
+    /// <summary>Node attribute: a replica's lag in seconds, set only while it replicates.</summary>
+    public const string Lag = "lag";
+
+    /// <summary>Node attribute of the primary: the replicas that reject its replication connections, separated by
+    /// spaces.</summary>
+    public const string RejectedBy = "rejected-by";
+
+    /// <summary>Node attribute: why the server needs a restart.</summary>
+    public const string RestartPending = "restart";
+
+    /// <summary>Node attribute: the directories with replaced data, separated by a comma and a space.</summary>
+    public const string Kept = "kept";
+
+    /// <summary>Node attribute: an administrator's request. The agent removes it when it is done.</summary>
+    public const string Request = "request";
+
+    /// <summary>The request to replace a replica's data with a copy of the primary.</summary>
+    public const string RecloneRequest = "reclone";
+
+    /// <summary>The request to restart a replica's server.</summary>
+    public const string RestartRequest = "restart";
+
+    /// <summary>The request to delete the data that earlier re-clones replaced. It is also the name of the node
+    /// attribute that carries it, so that it cannot replace another request.</summary>
+    public const string PurgeRequest = "purge";
+
+    /// <summary>Permanent node attribute: never promote this node.</summary>
+    public const string NoPromote = "db-no-promote";
+
+    /// <summary>Permanent node attribute: never make this node a synchronous standby.</summary>
+    public const string NoSync = "db-no-sync";
+
+    /// <summary>Permanent node attribute: send no reads to this node while it is a replica.</summary>
+    public const string NoReads = "db-no-reads";
+
+    /// <summary>The agents that use these names.</summary>
+    public static IReadOnlyList<string> AgentTypes { get; } = ["mariadb", "postgresql", "redis"];
+
+    /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>.</summary>
+    public static string Of(string agentType, string word, string resource) => $"{agentType}-{word}-{resource}";
+
+    /// <summary>Returns the name of the node attribute that is 1 while clients may read from a replica.</summary>
+    public static string Readable(string resource) => $"readable-{resource}";
+}

@@ -1,0 +1,53 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Ha.Resources.Linux;
+
+namespace Ha.Databases;
+
+/// <summary>Writes small files so that a power failure leaves either the old or the new contents.</summary>
+internal static class DurableFile
+{
+    private const int ReadOnlyCloseOnExec = 0x80000;
+
+    /// <summary>Replaces a file's contents, readable only by its owner.</summary>
+    /// <param name="mustSurvive">False if the old contents may reappear after a power failure, which saves one
+    /// sync.</param>
+    public static void Write(string path, string text, bool mustSurvive = true)
+    {
+        var next = path + ".ha";
+        File.Delete(next);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        };
+        using (var file = new FileStream(next, options))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+            file.Flush(flushToDisk: true);
+        }
+
+        File.Move(next, path, overwrite: true);
+        if (mustSurvive)
+        {
+            SyncDirectory(Path.GetDirectoryName(path)!);
+        }
+    }
+
+    /// <summary>Makes the creation, renaming and removal of a directory's entries durable.</summary>
+    public static void SyncDirectory(string path)
+    {
+        var descriptor = Libc.open(path, ReadOnlyCloseOnExec);
+        var error = descriptor < 0 || Libc.fsync(descriptor) != 0 ? Marshal.GetLastPInvokeError() : 0;
+        if (descriptor >= 0)
+        {
+            _ = Libc.close(descriptor);
+        }
+
+        if (error != 0)
+        {
+            throw new IOException($"cannot sync {path}: {Marshal.GetPInvokeErrorMessage(error)}");
+        }
+    }
+}

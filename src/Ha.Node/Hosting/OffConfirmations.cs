@@ -1,0 +1,108 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Ha.Actors.Replication;
+using Ha.Api.Views;
+using Ha.Databases;
+using Ha.InformationBase.Model;
+using Ha.Node.Api;
+
+namespace Ha.Node.Hosting;
+
+/// <summary>Handles an administrator's confirmation that a node is off while this node has no quorum.</summary>
+internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessage> tellReplica)
+{
+    private static readonly TimeSpan s_markDeadline = TimeSpan.FromSeconds(10);
+
+    // The commit index at each node's last confirmation without quorum.
+    private readonly ConcurrentDictionary<string, long> _confirmedAt = new(StringComparer.Ordinal);
+
+    // The confirmations that did not restore quorum, with their principals. They are logged once quorum returns.
+    private readonly ConcurrentQueue<(CibChange.ConfirmOff Change, string Principal)> _unloggedConfirmations = new();
+
+    // True from a confirmation before this daemon's first epoch until that epoch starts.
+    private volatile bool _mayHaveOutdatedLog;
+
+    private ReplicaView View => gateway.View;
+
+    /// <summary>Returns the outcome of a confirmation that does not restore quorum yet, and otherwise null.</summary>
+    public ChangeOutcome? Intercept(CibChange change, string principal)
+    {
+        if (change is not CibChange.ConfirmOff off || View.IsActive || ConfirmWithoutQuorum(off.Node) is not { } next)
+        {
+            return null;
+        }
+
+        _unloggedConfirmations.Enqueue((off, principal));
+        return new ChangeOutcome.Fail(next);
+    }
+
+    // The confirmation cannot be committed yet. The replica actor counts that node as fenced, and may then be able to
+    // form an epoch. Returns the next step if other nodes must be confirmed too, and otherwise null.
+    private string? ConfirmWithoutQuorum(string node)
+    {
+        var view = View;
+        _confirmedAt[node] = view.CommitIndex;
+        _mayHaveOutdatedLog |= !gateway.Local.WasActive;
+        tellReplica(new ReplicaMessage.FenceBasisConfirmed(node));
+        var others = view.Cib.Configuration.Nodes.Where(one => one.Votes > 0).Select(one => one.Name)
+            .Where(name => !NodeExplanations.IsConnected(view, name)
+                && _confirmedAt.GetValueOrDefault(name, -1) != view.CommitIndex
+                && view.Cib.Status.Find(name) is { Expected: "member" }
+                && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded))
+            .ToList();
+        return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
+            : $"Your confirmation that {node} is powered off is stored on this node, but to regain quorum you must also confirm the power-off of {string.Join(", ", others)}. "
+                + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node."
+                + (others.Count > 1 ? $" Then verify and confirm {string.Join(", ", others.Skip(1))} in the same way." : "");
+    }
+
+    // Only a node that the CIB already shows as down is confirmed, and the short deadline keeps the confirmation from
+    // applying to a later absence.
+    public void LogConfirmations()
+    {
+        while (View.IsActive && _unloggedConfirmations.TryDequeue(out var confirmed))
+        {
+            if (View.Cib.Status.Find(confirmed.Change.Node) is { IsMember: false, Expected: "down" })
+            {
+                _ = gateway.Propose(confirmed.Change, confirmed.Principal, TimeSpan.FromSeconds(2), CancellationToken.None);
+            }
+        }
+    }
+
+    public ChangeOutcome Explained(CibChange change, ChangeOutcome outcome)
+    {
+        if (View.IsActive || outcome is not ChangeOutcome.Fail { IsLate: true } late)
+        {
+            return outcome;
+        }
+
+        if (change is CibChange.ConfirmOff off)
+        {
+            return late with { Reason = $"Your confirmation that {off.Node} is powered off is stored on this node, but the cluster still has no quorum. Run 'ha status' for the next step." };
+        }
+
+        return MaintenanceRules.IsResume(change) && View.UnloggedFencing is [.., var fencing]
+            && fencing.State != FencingState.Succeeded
+            ? late with { Reason = $"Maintenance mode is still on, because the fencing of {fencing.Target} has not succeeded yet. The fencing continues. When 'ha status' shows quorum, run 'ha resume' again." }
+            : outcome;
+    }
+
+    // The confirmed node may have continued alone while this one was down. These changes precede every promotion in
+    // the log, because a promotion needs the results of probes first.
+    public void MarkOutdatedRecords()
+    {
+        if (!_mayHaveOutdatedLog || !View.IsActive)
+        {
+            return;
+        }
+
+        _mayHaveOutdatedLog = false;
+        foreach (var database in DatabaseView.All(View.Cib).Where(one => one.Record is not null))
+        {
+            var change = new CibChange.SetProperty(
+                DatabaseNames.Of(database.Type, DatabaseNames.Outdated, database.Id),
+                database.Record!.Serial.ToString(CultureInfo.InvariantCulture), "");
+            _ = gateway.Propose(change, View.Self, s_markDeadline, CancellationToken.None);
+        }
+    }
+}

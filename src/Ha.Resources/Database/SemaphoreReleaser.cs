@@ -1,8 +1,0 @@
-namespace Ha.Resources.Database;
-
-/// <summary>Releases a semaphore when disposed.</summary>
-internal sealed class SemaphoreReleaser(SemaphoreSlim turn) : IDisposable
-{
-    /// <inheritdoc/>
-    public void Dispose() => turn.Release();
-}
