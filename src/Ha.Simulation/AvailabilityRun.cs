@@ -58,9 +58,6 @@ public sealed partial class AvailabilityRun : IDisposable
         _outages = new OutageCheck(Cluster, NoticeTime);
     }
 
-    /// <summary>The number of times that an alert about a resource was demanded.</summary>
-    public int PagesDemanded => _outages.PagesDemanded;
-
     /// <summary>The simulated cluster.</summary>
     public SimulatedCluster Cluster { get; }
 
@@ -203,6 +200,7 @@ public sealed partial class AvailabilityRun : IDisposable
 
     private void Expect(string what, TimeSpan limit, Func<bool> isReached)
     {
+        Cluster.Evaluated(what);
         if (!RunUntil(isReached, limit))
         {
             Cluster.Violate($"{what} within {limit.TotalSeconds:0} s");

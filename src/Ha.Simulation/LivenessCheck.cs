@@ -141,6 +141,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
     {
         // Let a moment pass first: right after the fault, the condition may still be true from before.
         cluster.Scheduler.RunUntil(() => IsBroken, TimeSpan.FromMilliseconds(10));
+        cluster.Evaluated(what);
         if (!IsBroken && !cluster.Scheduler.RunUntil(() => IsBroken || isReached(), bound))
         {
             cluster.Violate($"{what} after {bound.TotalSeconds:0} s: {string.Join("; ", cluster.Hosts.Select(host => $"{host.Name} [{string.Join(',', host.Truth.Running)}]"))}");

@@ -267,6 +267,7 @@ public sealed class MembershipRun : IDisposable
 
     private void Expect(string failure, Func<bool> isReached)
     {
+        Cluster.Evaluated("M3");
         if (Problem.Length == 0 && !Cluster.Scheduler.RunUntil(() => Problem.Length > 0 || isReached(), _bound))
         {
             Cluster.Violate($"M3: {failure} after {_bound.TotalSeconds:0} s; the members are {Members(View)}");
@@ -277,6 +278,7 @@ public sealed class MembershipRun : IDisposable
     {
         public override void AgentBegins(SimulatedHost host, AgentRequest request)
         {
+            Cluster.Evaluated("M1", run._mustKeepRunning);
             if (run._mustKeepRunning && request.Action == OperationName.Stop)
             {
                 Violate("M1", $"adding a node stops {request.ResourceId} on {host.Name}");
@@ -285,6 +287,7 @@ public sealed class MembershipRun : IDisposable
 
         public override void FencingBegins(SimulatedHost by, FenceRequest request)
         {
+            Cluster.Evaluated("M2");
             if (!run._joined.Contains(request.Target))
             {
                 Violate("M2", $"{request.Target} is fenced although it has never joined");

@@ -258,6 +258,7 @@ public sealed class SeedRun : IDisposable
         RunUntil(Cluster.Scheduler.Now + s_lastAnswers);
         RestoreConfiguration();
         Wait("L1: the cluster is not healthy", HealingBound, IsHealthy);
+        Cluster.Evaluated("L12");
         HealedAfter = Cluster.Scheduler.Now - began;
         if (IsBroken)
         {
@@ -309,6 +310,7 @@ public sealed class SeedRun : IDisposable
 
     private void Wait(string what, TimeSpan bound, Func<bool> isReached)
     {
+        Cluster.Evaluated(what);
         if (!IsBroken && !Cluster.Scheduler.RunUntil(() => IsBroken || isReached(), bound))
         {
             Cluster.Violate($"{what} after {bound.TotalSeconds:0} s: {Describe()}{DescribePlan()}");
@@ -381,6 +383,7 @@ public sealed class SeedRun : IDisposable
         var index = Cluster["n1"].View!.CommitIndex;
         var places = Describe();
         RunUntil(Cluster.Scheduler.Now + s_quiet);
+        Cluster.Evaluated("L6");
         if (!IsBroken && Describe() != places)
         {
             Cluster.Violate($"L6: settled at {index}, but resources then moved from {places} to {Describe()}");
@@ -408,6 +411,7 @@ public sealed class SeedRun : IDisposable
     {
         foreach (var host in Cluster.Hosts)
         {
+            Cluster.Evaluated("S26");
             if (host.Daemon is { Timers: > 200 } running)
             {
                 Cluster.Violate($"S26: {host.Name} has {running.Timers} timers while the cluster is idle");

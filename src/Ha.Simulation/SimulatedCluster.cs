@@ -235,6 +235,7 @@ public sealed partial class SimulatedCluster : IDisposable
         var program = host.Incarnation;
         running.Subscribe<LogEvent>(line => Log(name, line));
         running.Subscribe<AllDeadLetters>(lost => OnDeadLetter(name, lost));
+        Evaluated("S29");
         running.Subscribe<EverythingStopped>(_ => RestartSoon(host, program));
         var ports = new NodePorts(config, host.Link, host.Disk, agents, fencing)
         {
@@ -310,6 +311,7 @@ public sealed partial class SimulatedCluster : IDisposable
         }
 
         Record(name, $"wall clock jumps by {by.TotalSeconds:0} s");
+        Evaluated("S22");
         host.WallClockJump += by;
         if (host.Daemon is { } running)
         {
@@ -355,6 +357,19 @@ public sealed partial class SimulatedCluster : IDisposable
         var at = Scheduler.Now;
         Timeline.Add(at, host, text);
         _trace.Add(at, host, text);
+    }
+
+    /// <summary>How often each invariant was evaluated in a situation that it is about.</summary>
+    public Dictionary<string, long> Evaluations { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Counts an evaluation of an invariant, given by its number or by the text of its violation.</summary>
+    public void Evaluated(string invariant, bool applies = true)
+    {
+        if (applies)
+        {
+            var number = invariant.IndexOf(':') is > 0 and var end ? invariant[..end] : invariant;
+            Evaluations[number] = Evaluations.GetValueOrDefault(number) + 1;
+        }
     }
 
     /// <summary>Reports an invariant violation. Only the first violation of a run is kept.</summary>

@@ -68,6 +68,7 @@ public sealed partial class SimulatedCluster
             Record(name, text);
         }
 
+        Evaluated("S24");
         if (line.LogLevel() == LogLevel.ErrorLevel && !(HasCorruptedEntry && DivergenceErrors.IsReportedBy(text)))
         {
             Violate($"an error was logged: {name}: {text}");

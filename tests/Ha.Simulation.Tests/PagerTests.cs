@@ -48,13 +48,6 @@ public sealed class PagerTests
         Assert.Empty(Alerts(scene));
     }
 
-    [Fact]
-    public void The_availability_runs_do_demand_alerts() => Assert.Contains(Enumerable.Range(0, 19), seed =>
-    {
-        using var run = new AvailabilityRun(seed).Run();
-        return run.PagesDemanded > 0;
-    });
-
     private static List<string> Alerts(Scene scene) =>
         scene.Cluster.Pager!.Alerts.ConvertAll(one => $"{(one.IsOver ? '-' : '+')}{one.Record.Key}");
 

@@ -86,7 +86,8 @@ internal sealed class ProcedureScene : IDisposable
         foreach (var host in Cluster.Hosts.Where(host => host.View is { IsActive: true }))
         {
             var daemon = (host.Name, host.Incarnation);
-            if (!_proposing.Contains(daemon) && Reports(host, host.View!).OfType<CibChange>().FirstOrDefault() is { } one)
+            if (!_proposing.Contains(daemon)
+                && Reports(host, host.View!).OfType<CibChange>().FirstOrDefault() is { } one)
             {
                 _proposing.Add(daemon);
                 Cluster.Propose(host.Name, $"agent-{_requests++}", one, _ => _proposing.Remove(daemon));

@@ -40,7 +40,8 @@ public sealed class ProcedureTests
 
         // The administrator starts whatever has stopped, except a node that has left.
         scene.Stays(() => true, seconds: 90);
-        cluster.Hosts.Where(host => world.Cib.Revision == 0 || world.Cib.Configuration.Nodes.Any(one => one.Name == host.Name))
+        cluster.Hosts.Where(
+            host => world.Cib.Revision == 0 || world.Cib.Configuration.Nodes.Any(one => one.Name == host.Name))
             .ToList().ForEach(host => cluster.Boot(host.Name));
         scene.Until(() => world.Find(key) is { IsActive: false } && cluster["n2"].View is { IsActive: true }, 700);
 

@@ -38,21 +38,27 @@ public sealed class StorageSeedTests
         return problems.Count == 0 ? 0 : 1;
     }
 
+    internal static SeedRun RunOf(int seed)
+    {
+        var (hasWitness, hasStore) = (seed / 2 % 2 == 1, seed % 12 < 2);
+        var run = new SeedRun(
+            seed, null, (random, nodes) => Scenario.WithStorageFencing(random, nodes, hasWitness, hasStore),
+            nodes: seed % 7 < 5 ? 3 : (seed % 7) - 1);
+        run.Cluster.WatchdogTimeout = TimeSpan.FromSeconds(5);
+        if (seed % 5 == 0)
+        {
+            DisconnectOneHost(run.Cluster, run.NodeCount);
+        }
+
+        return run;
+    }
+
     private static List<string> Problems(int first, int count, int lines = 80)
     {
         var problems = new List<string>();
         for (var seed = first; seed < first + count && problems.Count < MaxProblems; seed++)
         {
-            var (hasWitness, hasStore) = (seed / 2 % 2 == 1, seed % 12 < 2);
-            using var run = new SeedRun(
-                seed, null, (random, nodes) => Scenario.WithStorageFencing(random, nodes, hasWitness, hasStore),
-                nodes: seed % 7 < 5 ? 3 : (seed % 7) - 1);
-            run.Cluster.WatchdogTimeout = TimeSpan.FromSeconds(5);
-            if (seed % 5 == 0)
-            {
-                DisconnectOneHost(run.Cluster, run.NodeCount);
-            }
-
+            using var run = RunOf(seed);
             if (run.Run().Problem.Length > 0)
             {
                 problems.Add(lines > 0 ? run.Explain(lines) : $"seed {seed}: {run.Problem}");

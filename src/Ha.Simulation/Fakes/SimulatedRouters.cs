@@ -84,6 +84,7 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
     public void Installed(SimulatedRouter router)
     {
         var holders = Holders(router.Id).Append(router.Host.Name).Distinct(StringComparer.Ordinal).ToList();
+        cluster.Evaluated("S25", router.IsFenced);
         if (router.IsFenced && holders.Count > 1)
         {
             cluster.Violate($"S25: the fenced address of {router.Id} is on {string.Join(" and ", holders)}");

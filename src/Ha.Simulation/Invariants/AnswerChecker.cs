@@ -20,6 +20,7 @@ internal sealed class AnswerChecker(SimulatedCluster cluster) : Checker(cluster)
     public override void ChangeAnswered(SimulatedHost host, string requestId, ChangeOutcome outcome)
     {
         var question = _requests[requestId];
+        Cluster.Evaluated("S27");
         if (question.Outcome is not null)
         {
             Violate("S27", $"{requestId} was answered twice: {question.Outcome}, then {outcome}");
@@ -27,6 +28,7 @@ internal sealed class AnswerChecker(SimulatedCluster cluster) : Checker(cluster)
 
         question.Outcome = outcome;
         var late = Now - question.AskedAt - question.Deadline - TimeSpan.FromSeconds(1);
+        Cluster.Evaluated("L3");
         if (late > TimeSpan.Zero && host.InterruptedAt <= question.AskedAt)
         {
             Violate("L3", $"{requestId} was answered {late.TotalSeconds + 1:0.0} s after its deadline");
@@ -80,6 +82,7 @@ internal sealed class AnswerChecker(SimulatedCluster cluster) : Checker(cluster)
             earlier = _answers[last].At < question.AskedAt ? _answers[last].Index : 0;
         }
 
+        Cluster.Evaluated("S11", earlier > 0);
         if (ok.Index < earlier)
         {
             Violate("S11", $"{requestId} has log index {ok.Index}, but index {earlier} was acknowledged before it was submitted");

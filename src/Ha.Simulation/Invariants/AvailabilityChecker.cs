@@ -30,11 +30,13 @@ internal sealed class AvailabilityChecker(SimulatedCluster cluster, string fenci
     public override void FencingBegins(SimulatedHost by, FenceRequest request)
     {
         LastFencingAt = Now;
+        Cluster.Evaluated("S40");
         if (!_affected.Contains(request.Target) || _allowedFencings-- <= 0)
         {
             Violate("S40", $"{by.Name} fences {request.Target} unnecessarily");
         }
-        else if (request.Action != fencingAction && (request.Action != "off" || Cluster[request.Target].Truth.IsPowered))
+        else if (request.Action != fencingAction
+            && (request.Action != "off" || Cluster[request.Target].Truth.IsPowered))
         {
             Violate("S40", $"{request.Target} is fenced with {request.Action}, but fencing-action is {fencingAction}");
         }

@@ -61,6 +61,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
     public override void AgentBegins(SimulatedHost host, AgentRequest request)
     {
         var key = (host.Name, request.ResourceId);
+        Cluster.Evaluated("S15");
         if (_running.TryGetValue(key, out var other) && other.Program == host.Incarnation)
         {
             Violate("S15", $"{request.Action} of {request.ResourceId} starts on {host.Name} during its {other.Action}");
@@ -120,6 +121,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
     {
         var entry = result.Entry;
         var isDone = entry.Status is OperationStatus.Done or OperationStatus.Error;
+        Cluster.Evaluated("S16");
         if (entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending && !_agentResults.Contains(
             ResultKey(result.Node, result.ResourceId, Reloads.ActionOf(entry), entry.ExitCode, isDone,
                 entry.ExecTimeMs)))
@@ -141,6 +143,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
         bool Fits(Intent intent) => intent.Resource == request.ResourceId && intent.Action == request.Action;
         var at = intents.FindIndex(intent => Fits(intent) && intent.Epoch == epoch);
         at = at < 0 ? intents.FindLastIndex(Fits) : at;
+        Cluster.Evaluated("S4");
         if (at < 0)
         {
             Violate("S4", $"{request.Action} of {request.ResourceId} starts on {host.Name} without a committed intent");
@@ -157,6 +160,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
 
     private void CheckUnmanaged(SimulatedHost host, AgentRequest request)
     {
+        Cluster.Evaluated("S14", _unmanagedSince.ContainsKey(request.ResourceId));
         if (request.Action != OperationName.Monitor && host.View is { IsActive: true }
             && _unmanagedSince.TryGetValue(request.ResourceId, out var since) && Now - since > s_planGrace
             && !request.Agent.IsFencing && host.InterruptedAt < since)
@@ -179,7 +183,8 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
             .ForEach(id => _unmanagedSince.Remove(id));
         foreach (var (owner, primitive) in configured)
         {
-            var isUnmanaged = all || HasValue(owner.Meta, "is-managed", "false") || HasValue(primitive.Meta, "is-managed", "false")
+            var isUnmanaged = all || HasValue(owner.Meta, "is-managed", "false")
+                || HasValue(primitive.Meta, "is-managed", "false")
                 || IsSet(primitive.Meta, "maintenance") || IsSet(owner.Meta, "maintenance");
             if (!isUnmanaged)
             {
@@ -196,6 +201,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
         long index, CibChange.RecordResult result, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         var key = result.Entry.TransitionKey;
+        Cluster.Evaluated("S9");
         if (result.Entry.Interval == TimeSpan.Zero && !key.EndsWith("local", StringComparison.Ordinal)
             && (!_keys.TryGetValue(key, out var intent) || intent != (result.Node, result.ResourceId)))
         {
@@ -209,6 +215,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
 
         var failureKey = string.Create(null, $"{result.Node} {key} {result.Entry.LastRun} {result.Entry.ExecTimeMs}");
         var grew = FailCount(moved.View.Cib, result) > FailCount(before.Cib, result);
+        Cluster.Evaluated("S17", grew);
         if (grew && !_counted.TryAdd(failureKey, index) && _counted[failureKey] != index)
         {
             Violate("S17", $"one failure of {result.ResourceId} on {result.Node} was counted twice, the second time at index {index}");
@@ -218,7 +225,8 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
     private static int FailCount(Cib cib, CibChange.RecordResult result) =>
         cib.Status.Find(result.Node)?.Attributes.SelectMany(set => set.Values)
             .Where(pair => pair.Name.StartsWith($"fail-count-{InstanceId.ResourceOf(result.ResourceId)}#", StringComparison.Ordinal))
-            .Sum(pair => pair.Value == "INFINITY" ? Score.InfinityValue : int.TryParse(pair.Value, out var count) ? count : 0) ?? 0;
+            .Sum(pair => pair.Value == "INFINITY" ? Score.InfinityValue : int.TryParse(pair.Value, out var count)
+                ? count : 0) ?? 0;
 
     private static IEnumerable<(Resource Owner, Primitive Primitive)> Flatten(Resource resource) => resource switch
     {

@@ -67,6 +67,7 @@ internal sealed class FencingChecker(SimulatedCluster cluster) : Checker(cluster
             view.Cib.Status.Fencing.Any(record =>
                 record.Target == request.Target && record.State == FencingState.Pending)
             || view.Epoch is EpochState.Inactive { IsQuorate: true });
+        Cluster.Evaluated("S6");
         if (!isAsked && by.ViewUpdatedAt != Now)
         {
             Violate("S6", $"{by.Name} fences {request.Target} without a fencing request");
@@ -162,6 +163,8 @@ internal sealed class FencingChecker(SimulatedCluster cluster) : Checker(cluster
             Cluster.Scheduler.After(s_longestReport, () => CheckDispatch(host, incarnation, record));
             return;
         }
+
+        Cluster.Evaluated("L11");
 
         // Without a fence device no agent is started, because the target's watchdog does the fencing.
         if (_due.Remove((host.Name, record.Target)) && isStillWanted

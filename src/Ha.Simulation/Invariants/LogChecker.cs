@@ -37,6 +37,8 @@ internal sealed class LogChecker(SimulatedCluster cluster) : Checker(cluster)
         // A replica whose log diverged from the majority discards the whole log and becomes inactive, so its commit
         // index may return to 0.
         var hasDiverged = Cluster.HasCorruptedEntry && view is { CommitIndex: 0, IsActive: false };
+        Cluster.Evaluated("S18");
+        Cluster.Evaluated("S28", hasDiverged);
         if (view.CommitIndex < _commits.GetValueOrDefault(host.Name) && !hasDiverged)
         {
             Violate("S18", $"the commit index of {host.Name} decreased from {_commits[host.Name]} to {view.CommitIndex}");
@@ -51,6 +53,7 @@ internal sealed class LogChecker(SimulatedCluster cluster) : Checker(cluster)
         if (view.IsCoordinator && ++_moves % PlansBetweenChecks == 0)
         {
             var now = Cluster.Scheduler.WallClock.ToUnixTimeSeconds();
+            Cluster.Evaluated("S20");
             if (!PolicyEngine.Plan(view.Cib, now).Graph.Equals(PolicyEngine.Plan(view.Cib, now).Graph))
             {
                 Violate("S20", $"the scheduler returned two different plans at index {view.CommitIndex}");
@@ -65,6 +68,7 @@ internal sealed class LogChecker(SimulatedCluster cluster) : Checker(cluster)
             return;
         }
 
+        Cluster.Evaluated("S3");
         if (!_log.TryGetValue(ok.Index, out var entry) || entry.RequestId != requestId)
         {
             Violate("S3", $"{requestId} was acknowledged at {ok.Index}, where {entry?.RequestId ?? "nothing"} is committed");
@@ -97,6 +101,7 @@ internal sealed class LogChecker(SimulatedCluster cluster) : Checker(cluster)
         }
 
         var (log, damage) = ReplicaLog.Read(opened);
+        Cluster.Evaluated("S19");
         if (damage.Length > 0)
         {
             Violate("S19", $"the log of {host.Name} cannot be read back: {damage}");
@@ -144,9 +149,11 @@ internal sealed class LogChecker(SimulatedCluster cluster) : Checker(cluster)
 
     private void CheckEntry(SimulatedHost host, CommittedChange change)
     {
+        Cluster.Evaluated("S7", _log.ContainsKey(change.Index));
         if (!_log.TryGetValue(change.Index, out var entry))
         {
             _log.Add(change.Index, new Committed(change.Epoch, change.RequestId, change.Refusal));
+            Cluster.Evaluated("S10");
             if (_log.TryGetValue(change.Index - 1, out var earlier) && earlier.Epoch > change.Epoch)
             {
                 Violate("S10", $"entry {change.Index} of epoch {change.Epoch} follows one of epoch {earlier.Epoch}");
@@ -175,6 +182,7 @@ internal sealed class LogChecker(SimulatedCluster cluster) : Checker(cluster)
             Violate("S7", $"the state of {host.Name} at index {view.CommitIndex} differs from that of other nodes");
         }
 
+        Cluster.Evaluated("S23", moved.Changes is [{ Refusal.Length: > 0 }]);
         if (moved.Changes is [{ Refusal.Length: > 0 } refused] && before?.CommitIndex == view.CommitIndex - 1
             && before.Cib with { Status = view.Cib.Status } != view.Cib)
         {

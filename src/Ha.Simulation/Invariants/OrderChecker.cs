@@ -44,6 +44,7 @@ internal sealed class OrderChecker(SimulatedCluster cluster) : Checker(cluster)
         {
             var ids = group.Members.Select(member => member.Id).ToList();
             var at = ids.IndexOf(request.ResourceId);
+            Cluster.Evaluated("S12", at > 0);
             if (at > 0 && !host.Truth.Running.Contains(ids[at - 1]) && _stopped.Contains(ids[at - 1]))
             {
                 Violate("S12", $"{request.ResourceId} is started on {host.Name} without {ids[at - 1]}, which precedes it in its group");
@@ -82,6 +83,8 @@ internal sealed class OrderChecker(SimulatedCluster cluster) : Checker(cluster)
 
     private void Check(SimulatedHost host, string resource, Constraint constraint)
     {
+        Cluster.Evaluated(
+            "S13", constraint is LocationConstraint { Score: { } any } ban && ban.Resource == resource && IsBan(any));
         switch (constraint)
         {
             case OrderConstraint { First: { } first, Then: { } then, Kind: null or "Mandatory" } when then == resource:
@@ -96,7 +99,8 @@ internal sealed class OrderChecker(SimulatedCluster cluster) : Checker(cluster)
                 Violate("S13", $"{resource} is started on {host.Name}, which is banned ({location.Id})");
                 break;
             case ColocationConstraint { Score: { } score } colocation
-                when colocation.Resource == resource && IsBan(score) && host.Truth.Running.Contains(colocation.WithResource ?? ""):
+                when colocation.Resource == resource && IsBan(score)
+                    && host.Truth.Running.Contains(colocation.WithResource ?? ""):
                 Violate("S13", $"{resource} is started on {host.Name} together with {colocation.WithResource} ({colocation.Id})");
                 break;
         }

@@ -26,9 +26,6 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
 
     private TimeSpan Now => cluster.Scheduler.Now;
 
-    /// <summary>The number of times that an alert about a resource was demanded.</summary>
-    public int PagesDemanded { get; private set; }
-
     public void BeginIncident() => (_incidentAt, _hadOutage) = (Now, false);
 
     public void EndIncident() => CheckAlert();
@@ -45,6 +42,7 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
             return;
         }
 
+        cluster.Evaluated("R1");
         _checkedAt = Now;
         CheckAlert();
         foreach (var host in cluster.Hosts)
@@ -58,19 +56,20 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
         }
     }
 
-    // Each lasting outage needs an alert about that resource. A node without quorum can only say that it does not know.
+    // Each lasting outage needs an alert about that resource. Without quorum, nodes can only say that they do not know.
     private void CheckPager(List<string> down)
     {
+        var hasQuorum = cluster.Hosts.Any(host => host.View is { IsActive: true });
         _outages.Keys.Except(down).ToList().ForEach(id => _outages.Remove(id));
         foreach (var id in down)
         {
             var (since, isPaged) = _outages.GetValueOrDefault(id, (Now, false));
             isPaged |= cluster.Pager!.Open.Any(alert =>
                 (alert.Code == ResourceConditions.Down.Code && alert.Subject == id)
-                    || alert.Code == QuorumConditions.NoQuorum.Code);
+                    || (!hasQuorum && alert.Code == QuorumConditions.NoQuorum.Code));
             _outages[id] = (since, isPaged);
             var isDue = Now - since > noticeTime + s_alertDelay;
-            PagesDemanded += isDue ? 1 : 0;
+            cluster.Evaluated("R2", isDue && hasQuorum);
             if (isDue && !isPaged)
             {
                 cluster.Violate($"R2: {id} has not run since {since}, and no alert says that it is down");

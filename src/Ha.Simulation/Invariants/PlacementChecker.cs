@@ -31,6 +31,7 @@ internal sealed class PlacementChecker(SimulatedCluster cluster) : Checker(clust
         var hosts = Cluster.World.WhereIs(resource)
             .Where(name => !Cluster.World[name].FalselyStopped.Contains(resource)).ToList();
         var limit = LimitOf(host, resource);
+        Cluster.Evaluated(limit == 1 ? "S1" : "S2");
         if (hosts.Count > limit)
         {
             Violate(limit == 1 ? "S1" : "S2", $"{resource} runs on {string.Join(" and ", hosts)}");
@@ -57,6 +58,7 @@ internal sealed class PlacementChecker(SimulatedCluster cluster) : Checker(clust
         }
 
         var elsewhere = places.Keys.Where(name => name != host.Name).ToList();
+        Cluster.Evaluated(Cluster.Hosts.All(one => one.View is { IsActive: true }) ? "S8" : "S5");
         if (elsewhere.Count >= LimitOf(host, request.ResourceId))
         {
             var other = Cluster[elsewhere[0]];
@@ -124,7 +126,8 @@ internal sealed class PlacementChecker(SimulatedCluster cluster) : Checker(clust
             {
                 Clear(confirm.Node, boots);
             }
-            else if (committed is { Change: CibChange.RecordFencing { State: FencingState.Succeeded } done, Refusal: "" }
+            else if (committed is { Change: CibChange.RecordFencing { State: FencingState.Succeeded } done,
+                Refusal: "" }
                 && moved.View.Cib.Status.Fencing.FirstOrDefault(record =>
                     record.Id == done.RequestId)?.Target is { } target)
             {
@@ -153,6 +156,7 @@ internal sealed class PlacementChecker(SimulatedCluster cluster) : Checker(clust
         }
 
         var assumedDown = start.FenceBasis.Where(name => !members.Contains(name)).ToList();
+        Cluster.Evaluated("S21");
         if (votes + voters.Where(node => assumedDown.Contains(node.Name)).Sum(node => node.Votes) < quorum)
         {
             Violate("S21", $"epoch {start.Epoch} of {string.Join(", ", members)} has too few votes");

@@ -41,6 +41,7 @@ internal sealed class RateChecker(SimulatedCluster cluster) : Checker(cluster)
         }
 
         times.Enqueue(Now);
+        Cluster.Evaluated("S50");
         if (times.Count > MaxPerMinute && Now - times.Dequeue() < TimeSpan.FromMinutes(1))
         {
             Violate("S50", $"{resource} had more than {MaxPerMinute} {kind} on {node} within a minute");

@@ -20,6 +20,7 @@ internal sealed class StorageChecker(SimulatedCluster cluster) : Checker(cluster
 
     public override void UnfencingBegins(SimulatedHost by, FenceRequest request)
     {
+        Cluster.Evaluated("S30");
         if (by.Name != request.Target)
         {
             Violate("S30", $"{by.Name} registers the key of {request.Target}");
@@ -67,14 +68,14 @@ internal sealed class StorageChecker(SimulatedCluster cluster) : Checker(cluster
 
     public override void AgentBegins(SimulatedHost host, AgentRequest request)
     {
-        if (request.Action is not (OperationName.Start or OperationName.Promote) || host.ViewUpdatedAt == Now
-            || host.View is not { } view)
+        if (request.Action is not (OperationName.Start or OperationName.Promote) || host.View is not { } view)
         {
             return;
         }
 
         foreach (var disk in DisksOf(view.Cib, host.Name))
         {
+            Cluster.Evaluated("S31");
             if (!Cluster.Reservations.HasKeyFile(host.Name) || !_everRegistered.Contains((host.Name, disk))
                 || (_fenced.Contains(host.Name) && !Cluster.Reservations.IsRegistered(host.Name, disk)))
             {
@@ -89,6 +90,7 @@ internal sealed class StorageChecker(SimulatedCluster cluster) : Checker(cluster
     {
         foreach (var host in Cluster.Hosts.Where(host => host.View is not null))
         {
+            Cluster.Evaluated("L14", DisksOf(host.View!.Cib, host.Name).Any());
             if (DisksOf(host.View!.Cib, host.Name)
                 .FirstOrDefault(disk => !Cluster.Reservations.IsRegistered(host.Name, disk)) is { } missing)
             {
@@ -104,6 +106,7 @@ internal sealed class StorageChecker(SimulatedCluster cluster) : Checker(cluster
     private void CheckFenced(FencingRecord record)
     {
         _fenced.Add(record.Target);
+        Cluster.Evaluated("S32");
         if (!_cutOffAt.TryGetValue(record.Target, out var at) || at < _requestedAt.GetValueOrDefault(record.Id))
         {
             Violate("S32", $"{record.Target} counts as fenced, but its key was not removed");

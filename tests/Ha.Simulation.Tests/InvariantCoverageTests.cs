@@ -1,0 +1,31 @@
+using Ha.Simulation.Faults;
+using Ha.Simulation.Invariants;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>An invariant that no run evaluates would pass whatever the product does.</summary>
+public sealed class InvariantCoverageTests
+{
+    [Fact]
+    public void Every_invariant_is_evaluated()
+    {
+        var missing = InvariantTable.Rows.Select(row => row.Number).ToHashSet();
+        void Run(int first, int count, Func<int, SimulatedCluster> run, params string[] needed)
+        {
+            bool IsNeeded() => needed is [] ? missing.Count > 0 : missing.Overlaps(needed);
+            for (var seed = first; seed < first + count && IsNeeded(); seed++)
+            {
+                using var cluster = run(seed);
+                missing.ExceptWith(cluster.Evaluations.Keys);
+            }
+        }
+
+        Run(0, 60, seed => new AvailabilityRun(seed).Run().Cluster, "S40", "R1", "R2", "L13");
+        Run(0, 20, seed => new MembershipRun(seed).Run().Cluster, "M1", "M2", "M3");
+        Run(0, 20, seed => new SeedRun(seed, null, Scenario.WithRouters).Run().Cluster, "S25");
+        Run(FaultSchedule.FirstBriefSeed, 20, seed =>
+            StorageSeedTests.RunOf(seed).Run().Cluster, "S30", "S31", "S32", "L14");
+        Run(FaultSchedule.FirstBriefSeed, 300, seed => new SeedRun(seed).Run().Cluster);
+        Assert.Equal("", string.Join(' ', missing));
+    }
+}
