@@ -31,9 +31,9 @@ internal static class Conditions
     // Likely causes come first, because the status keeps this order.
     private static readonly Func<HealthInput, IEnumerable<Condition>>[] s_sources =
     [
-        FencingConditions.Failures, QuorumConditions.Of, ClusterConditions.Of, NodeConditions.Of,
-        FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, MemberConditions.Of,
-        BalancerConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
+        FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
+        FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, BalancerConditions.Of,
+        AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>

@@ -78,7 +78,8 @@ internal static partial class CommandSurface
                     $"{name} takes no value")
                 : Unless(option.Arity.MinimumNumberOfValues == 0, $"{name} requires a value"),
             .. match.Groups["choice"].Captures.SelectMany(choice => Unless(
-                option.GetCompletions(CompletionContext.Empty).Any(item => item.Label == choice.Value),
+                option.GetCompletions(CompletionContext.Empty).Any(item => item.Label == choice.Value)
+                    || option.HelpName?.Split('|').Contains(choice.Value) == true,
                 $"{name} does not offer '{choice}'")),
         ];
     }

@@ -215,7 +215,7 @@ public sealed class ReleasedSampleTests
 
     private static JsonNode? Recorded(string file) => JsonNode.Parse(File.ReadAllText(SampleNode.Recorded(file)));
 
-    private static void AssertSame(JsonNode? recorded, JsonNode? actual, string ignoredField = "")
+    internal static void AssertSame(JsonNode? recorded, JsonNode? actual, params string[] ignoredFields)
     {
         var differences = Differences(recorded, actual, "$").ToList();
         Assert.True(differences.Count == 0, string.Join('\n', differences));
@@ -223,7 +223,7 @@ public sealed class ReleasedSampleTests
         // A later build may add fields.
         IEnumerable<string> Differences(JsonNode? was, JsonNode? now, string path) => (was, now) switch
         {
-            (JsonObject before, JsonObject after) => before.Where(field => field.Key != ignoredField)
+            (JsonObject before, JsonObject after) => before.Where(field => !ignoredFields.Contains(field.Key))
                 .SelectMany(field => Differences(field.Value, after[field.Key], $"{path}.{field.Key}")),
             (JsonArray before, JsonArray after) => before.Count == after.Count
                 ? before.SelectMany((item, index) => Differences(item, after[index], $"{path}[{index}]"))

@@ -13,7 +13,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Tests.Released;
 
-/// <summary>A read-only node over a temporary copy of the files that adef640 left on one host.</summary>
+/// <summary>A read-only node over a temporary copy of the files that a release left on one host.</summary>
 internal sealed class SampleNode : INodeGateway, IDisposable
 {
     public const string WebToken = "80g8h-qr3ts-ynxc6-n3rv7-vytza";
@@ -21,9 +21,10 @@ internal sealed class SampleNode : INodeGateway, IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("ha-released-").FullName;
     private readonly HistoryStore _history;
 
-    private SampleNode(string name)
+    private SampleNode(string name, string release)
     {
-        using var archive = new GZipStream(File.OpenRead(Recorded($"{name}.tar.gz")), CompressionMode.Decompress);
+        using var archive =
+            new GZipStream(File.OpenRead(Recorded($"{name}.tar.gz", release)), CompressionMode.Decompress);
         TarFile.ExtractToDirectory(archive, _root, overwriteFiles: false);
         Settings = new NodeSettings
         {
@@ -52,12 +53,14 @@ internal sealed class SampleNode : INodeGateway, IDisposable
     /// <summary>The configuration of each revision as it was applied, without later changes such as a drain.</summary>
     public List<Configuration> Applied { get; } = [];
 
-    public static string Recorded(string file) =>
-        Path.Combine(Repository.Root, "tests/Ha.Tests/Released/adef640", file);
+    public List<CibChange> Changes { get; } = [];
 
-    public static async Task<SampleNode> Open(string name)
+    public static string Recorded(string file, string release = "adef640") =>
+        Path.Combine(Repository.Root, "tests/Ha.Tests/Released", release, file);
+
+    public static async Task<SampleNode> Open(string name, string release = "adef640")
     {
-        var node = new SampleNode(name);
+        var node = new SampleNode(name, release);
         try
         {
             node.View = await node.ReplayLog();
@@ -121,13 +124,15 @@ internal sealed class SampleNode : INodeGateway, IDisposable
         {
             Assert.True(entry.TryRead(out var change, out var error), error);
             cib = CibChanges.Apply(cib, change!).Cib;
+            Changes.Add(change!);
             if (change is CibChange.SetConfiguration revision)
             {
                 Applied.Add(revision.Configuration);
             }
         }
 
+        var epoch = Changes.OfType<CibChange.StartEpoch>().Last().Epoch;
         ValueList<string> members = ["n1", "n2", "n3"];
-        return new ReplicaView("n1", cib, new EpochState.Active(4, members, "n1"), log.Entries.Count, members);
+        return new ReplicaView("n1", cib, new EpochState.Active(epoch, members, "n1"), log.Entries.Count, members);
     }
 }

@@ -15,12 +15,15 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Ha.Tests.Released;
 
-/// <summary>This build has every item of adef640/surface.txt. It may have more. Each test takes one section of the
+public sealed class SurfaceOfAdef640Tests() : SurfaceTests("adef640");
+
+public sealed class SurfaceOfEee7e06Tests() : SurfaceTests("eee7e06");
+
+/// <summary>This build has every item of a release's surface.txt. It may have more. Each test takes one section of the
 /// file and fails on any line that does not match the code, which includes a line that it cannot interpret.</summary>
-public sealed class SurfaceTests
+public abstract class SurfaceTests(string release)
 {
-    private const string Commands =
-        "Commands and their flags (all take --help, --json, --quiet, --no-color, --timeout)";
+    private const string HealthRoutes = "Routes of the health port (GET, HEAD and OPTIONS)";
     private const string ExitCodes = "Exit codes";
     private const string Routes = "Routes of the socket";
     private const string Schemas = "Schemas of JSON";
@@ -30,23 +33,28 @@ public sealed class SurfaceTests
     private const string Metrics = "Metrics";
     private const string ExporterMetrics = "Metrics with ?format=ha_cluster_exporter, as this cluster had them";
 
-    // surface.txt lists all of these under "vrrp.alerts", in this order and with this many keys each.
+    // The file of adef640 lists all of these under "vrrp.alerts", in this order and with this many keys each.
     private static readonly (string Place, int Keys)[] s_lastPlaces =
     [
         ("vrrp.alerts", 5), ("ha:vip", 3), ("ha:postgresql", 15), ("ha:mariadb", 11), ("ha:redis", 9),
         ("ha:virtual-router", 23),
     ];
 
-    private static readonly string[] s_lines = File.ReadAllLines(SampleNode.Recorded("surface.txt"));
+    private readonly string[] _lines = File.ReadAllLines(SampleNode.Recorded("surface.txt", release));
+
+    private string Commands => _lines[2]["## ".Length..];
 
     [Fact]
     public void Every_line_is_in_a_section_that_a_test_checks()
     {
+        // HealthEndpointTests requests the routes of the health port.
+        string[] health = release == "adef640" ? [] : [HealthRoutes];
         string[] sections =
-            [Commands, ExitCodes, Routes, Schemas, ClusterKeys, NodeKeys, NodesKeys, Metrics, ExporterMetrics];
-        Assert.StartsWith("# ", s_lines[0]);
+            [Commands, ExitCodes, Routes, .. health, Schemas, ClusterKeys, NodeKeys, NodesKeys, Metrics,
+                ExporterMetrics];
+        Assert.StartsWith("# ", _lines[0]);
         Assert.Equal(
-            s_lines.Skip(1).Where(line => line.Length > 0),
+            _lines.Skip(1).Where(line => line.Length > 0),
             sections.SelectMany(title => Section(title).Prepend($"## {title}")));
     }
 
@@ -130,9 +138,10 @@ public sealed class SurfaceTests
     public void Every_key_of_the_cluster_file_has_its_default()
     {
         const string Last = "vrrp.alerts";
-        var places = new Queue<string>(s_lastPlaces.SelectMany(one => Enumerable.Repeat(one.Place, one.Keys)));
+        var places = new Queue<string>(
+            release == "adef640" ? s_lastPlaces.SelectMany(one => Enumerable.Repeat(one.Place, one.Keys)) : []);
         var recorded = Section(ClusterKeys)
-            .Select(line => line.StartsWith($"{Last}: ", StringComparison.Ordinal)
+            .Select(line => release == "adef640" && line.StartsWith($"{Last}: ", StringComparison.Ordinal)
                 ? places.Dequeue() + line[Last.Length..] : line)
             .ToList();
         Assert.Empty(places);
@@ -248,9 +257,9 @@ public sealed class SurfaceTests
         _ => $"= {HoconWriter.Line(HoconWriter.Text(key.Default))}",
     };
 
-    private static List<string> Section(string title)
+    private List<string> Section(string title)
     {
-        var lines = s_lines.SkipWhile(line => line != $"## {title}").Skip(1)
+        var lines = _lines.SkipWhile(line => line != $"## {title}").Skip(1)
             .TakeWhile(line => !line.StartsWith("## ", StringComparison.Ordinal))
             .Where(line => line.Length > 0).ToList();
         Assert.NotEmpty(lines);

@@ -1,0 +1,78 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ha.Api.Procedures;
+using Ha.Api.Records;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.Node.Api;
+using Ha.Node.Commands;
+using Ha.Policy;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Tests.Released;
+
+/// <summary>This build reads what eee7e06 stored, and writes its records with the same bytes.</summary>
+public sealed class ReleasedRecordTests
+{
+    private const string Release = "eee7e06";
+    private const long RecordedAt = 1798799745;
+
+    [Theory, InlineData("n1"), InlineData("n2"), InlineData("n3")]
+    public async Task The_log_and_the_history_give_what_was_recorded(string name)
+    {
+        using var node = await SampleNode.Open(name, Release);
+        var cib = node.View.Cib;
+        Assert.Equal(Text("cib.xml"), CibXmlWriter.Write(cib).TrimEnd());
+        Assert.Equal(Text("cluster.conf"), cib.SourceText.TrimEnd());
+
+        // This build adds only the fence device's default monitor. The recorded times are those of n1.
+        var plan = PolicyEngine.Plan(cib, RecordedAt);
+        Assert.True(Assert.Single(plan.Graph.Actions) is { Task: "monitor", Agent.IsFencing: true });
+        AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds", "transition");
+        AssertSame("fencing.json", FenceView.History(HealthRules.FencingOf(node.View), null));
+        AssertSame("events.json", await new EventFilter(null, null, null, null, null).Find(node, 0, default), "at");
+    }
+
+    [Fact]
+    public async Task Every_internal_name_in_the_log_is_declared_and_every_record_keeps_its_bytes()
+    {
+        using var node = await SampleNode.Open("n1", Release);
+        var written = node.Changes.Select(change => change switch
+        {
+            CibChange.SetProperty set => (Scope: RecordScope.Cluster, set.Name, set.Value),
+            CibChange.SetAttribute { IsPermanent: false } set => (Scope: RecordScope.Node, set.Name, set.Value),
+            _ => default,
+        }).Where(one => one.Value is not null).ToList();
+        Assert.All(written.Where(one => RecordRegistry.Find(one.Scope, one.Name)?.IsReadable(one.Value!) != true),
+            one => Assert.Matches("^(master-state|shutdown)$", one.Name));
+
+        Dictionary<string, Func<string, string?>> codecs = new()
+        {
+            [MemberList.Option] = text => MemberList.Parse(text)?.ToString(),
+            [PatchLock.Option] = text =>
+                ((CibChange.SetProperty)PatchLock.Replace(Cib.Empty, PatchLock.Parse(text), "")).Value,
+            [BalancerReport.AttributeOf("www")] = text => BalancerReport.Parse(text)?.ToText(),
+        };
+        Assert.Empty(codecs.Keys.Except(written.Select(one => one.Name)));
+        Assert.All(
+            written.Where(one => codecs.ContainsKey(one.Name)),
+            one => Assert.Equal(one.Value, codecs[one.Name](one.Value!)));
+    }
+
+    [Fact]
+    public async Task The_secrets_and_the_backup_are_read()
+    {
+        using var node = await SampleNode.Open("n2", Release);
+        var secrets = SecretCommands.ListOf(node.Settings.StateDirectory);
+        Assert.Equal(("bmc chat", "chat"), (string.Join(' ', secrets.Names), string.Join(' ', secrets.Shared!)));
+        var backup = BackupFile.Read(File.ReadAllBytes(SampleNode.Recorded("backup.tar", Release))).Backup!;
+        Assert.Equal(("n1", node.View.Cib.Configuration), (backup.Node, backup.Change.Configuration));
+    }
+
+    private static string Text(string file) => File.ReadAllText(SampleNode.Recorded(file, Release)).TrimEnd();
+
+    private static void AssertSame<T>(string file, T reply, params string[] ignored) => ReleasedSampleTests.AssertSame(
+        JsonNode.Parse(Text(file)), JsonSerializer.SerializeToNode(reply, typeof(T), ReplyJson.Default), ignored);
+}
