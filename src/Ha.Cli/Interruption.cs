@@ -22,7 +22,8 @@ internal sealed class Interruption : IDisposable
         _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => OnSignal(context, 128 + 1));
     }
 
-    /// <summary>True if the first signal was SIGHUP. The user has then lost the terminal, and canceled nothing.</summary>
+    /// <summary>True if the first signal was SIGHUP. The user has then lost the terminal, and canceled
+    /// nothing.</summary>
     public static bool IsHangUp { get; private set; }
 
     /// <summary>Canceled by the first signal.</summary>

@@ -55,7 +55,8 @@ public static class DatabaseFileChecks
             .Select(one => (one is Primitive primitive ? configuration.WithTemplate(primitive) : one).Meta)
             .Append(configuration.ResourceDefaults).Select(sets => sets.FindFirst(Threshold))
             .FirstOrDefault(pair => pair is not null);
-        return int.TryParse(threshold?.Value, CultureInfo.InvariantCulture, out var count) && count is > 0 and < 1_000_000
+        return int.TryParse(threshold?.Value, CultureInfo.InvariantCulture, out var count)
+            && count is > 0 and < 1_000_000
             ? threshold : null;
     }
 

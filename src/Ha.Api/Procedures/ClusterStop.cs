@@ -3,6 +3,7 @@ using Ha.Actors.Membership;
 using Ha.Api.Health;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.Policy;
 using static Ha.Api.Procedures.ProcedureDecision;
 
 namespace Ha.Api.Procedures;
@@ -124,7 +125,10 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
             return Abort(procedure, ExitCode.TimedOut, $"The cluster stop timed out and was undone, so the resources start again. {cause}".Trim());
         }
 
-        return active.Count == 0 && input.IsSettled && Obstacle(cib).Length == 0
+        // A daemon that has restarted must probe first.
+        var isProbing = input.Plan.Graph.Actions.Any(
+            action => action is { Kind: ActionKind.Operation, Agent.IsFencing: false });
+        return active.Count == 0 && !isProbing && Obstacle(cib).Length == 0
             ? Enter(WithDaemons(cib, procedure), MarkNodes) : null;
     }
 

@@ -48,8 +48,9 @@ internal sealed class DatabaseReclone() : DatabaseProcedure("db-reclone", Databa
             return Refuse(obstacle);
         }
 
+        string[] kept = Replicates(database, node) ? ["-", .. Kept(database, node)] : [];
         return new(
-            wanted.With(KeptBefore, Replicates(database, node) ? ["-", .. Kept(database, node)] : []) with { Phase = Prepare },
+            wanted.With(KeptBefore, kept) with { Phase = Prepare },
             $"This rebuilds the replica of {database.Id} on {node} from the primary. Its old data is kept in a separate directory.")
         {
             NeedsYes = database.WaitsFor(node),

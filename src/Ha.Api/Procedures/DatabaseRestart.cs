@@ -26,7 +26,8 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
     public override ProcedureDecision Start(HealthInput input, Procedure wanted)
     {
         var database = DatabaseView.Find(input.Cib, wanted.Resource)!;
-        var replicas = database.Servers().Where(server => server.Role == "replica").Select(server => server.Node).ToList();
+        var replicas = database.Servers().Where(server => server.Role == "replica").Select(server => server.Node)
+            .ToList();
         if ((WhyBusy(database) ?? Obstacle(database, replicas)) is { } obstacle)
         {
             return Refuse(obstacle);
@@ -140,7 +141,8 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
     private static string? Obstacle(DatabaseView database, List<string> replicas)
     {
         var details = $"Run 'ha why {database.Id}' for details.";
-        var running = database.Servers().Where(server => server.Role != "stopped").Select(server => server.Node).ToList();
+        var running = database.Servers().Where(server => server.Role != "stopped").Select(server => server.Node)
+            .ToList();
         if (running.Select(node => WhyPaused(database, node)).OfType<string>().FirstOrDefault() is { } paused)
         {
             return paused;

@@ -5,7 +5,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Api.Procedures;
 
-/// <summary>The checks of <see cref="NodePatch"/>, and the steps that follow from the <see cref="PatchLock"/>.</summary>
+/// <summary>The checks of <see cref="NodePatch"/>, and the steps that follow from the <see
+/// cref="PatchLock"/>.</summary>
 /// <remarks>The patched node's daemon returns it to service. The coordinator enforces the deadline, because the host
 /// may never return.</remarks>
 internal static class PatchRules

@@ -57,7 +57,8 @@ internal abstract class ProcedureKind(string name, params string[] arguments)
 
     public virtual TimeSpan DefaultTimeout => TimeSpan.FromMinutes(10);
 
-    /// <summary>True if a second request follows the running procedure. Otherwise <see cref="Start"/> decides.</summary>
+    /// <summary>True if a second request follows the running procedure. Otherwise <see cref="Start"/>
+    /// decides.</summary>
     public virtual bool IsShared => true;
 
     /// <summary>Checks a request, and gives its record the first phase.</summary>

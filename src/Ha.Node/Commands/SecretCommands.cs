@@ -98,7 +98,8 @@ internal static class SecretCommands
         {
             answers ??= [SecretSharing.SetLocal(new SharedSecretFile(directory), Environment.MachineName, request)];
             var own = answers[0];
-            if (own.State == HostAnswer.Failed || (request.Value is null && own is { Changed: false, LastChangedOn: null }))
+            if (own.State == HostAnswer.Failed
+                || (request.Value is null && own is { Changed: false, LastChangedOn: null }))
             {
                 return own.State == HostAnswer.Failed ? call.Fail(ExitCode.Failed, own.Text) : call.Fail(
                     ExitCode.NoSuchObject,

@@ -7,7 +7,8 @@ using Ha.Cli.Commands.Procedures;
 
 namespace Ha.Node.Commands;
 
-/// <summary>The <c>ha cluster stop</c> and <c>ha cluster dissolve</c> commands; see <see cref="ClusterStop"/>.</summary>
+/// <summary>The <c>ha cluster stop</c> and <c>ha cluster dissolve</c> commands; see <see
+/// cref="ClusterStop"/>.</summary>
 internal static class StopCommands
 {
     private static readonly TimeSpan s_exitTimeout = TimeSpan.FromMinutes(1);

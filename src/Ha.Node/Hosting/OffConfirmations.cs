@@ -64,7 +64,8 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
         {
             if (View.Cib.Status.Find(confirmed.Change.Node) is { IsMember: false, Expected: "down" })
             {
-                _ = gateway.Propose(confirmed.Change, confirmed.Principal, TimeSpan.FromSeconds(2), CancellationToken.None);
+                _ = gateway.Propose(
+                    confirmed.Change, confirmed.Principal, TimeSpan.FromSeconds(2), CancellationToken.None);
             }
         }
     }

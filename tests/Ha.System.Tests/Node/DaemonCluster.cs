@@ -102,7 +102,8 @@ internal sealed class DaemonCluster : IDisposable
     public async Task<(int Code, JsonNode? Reply)> Run(string node, string line)
     {
         var words = line.Split(' ');
-        string[] config = words is ["cluster" or "node" or "backup", not ("drain" or "undrain"), ..] ? ["--config", Config(node)] : [];
+        string[] config = words is ["cluster" or "node" or "backup", not ("drain" or "undrain"), ..]
+            ? ["--config", Config(node)] : [];
         var (code, output, _) = await CommandLine.Run(
             null, [.. words, .. config, "--json", "--socket", $"{Root}/{node}/api.sock"]);
         return (code, JsonNode.Parse(output));

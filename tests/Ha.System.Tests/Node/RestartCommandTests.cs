@@ -37,8 +37,8 @@ public sealed class RestartCommandTests : IAsyncLifetime
     {
         foreach (var node in (string[])["n1", "n2"])
         {
-            var support = Ha.Api.NodeBuild.Pending(
-                _node.View with { Self = node }, Ha.Api.NodeBuild.RestartAttribute, "true")!;
+            var support = Ha.Api.Records.NodeBuild.Pending(
+                _node.View with { Self = node }, Ha.Api.Records.NodeBuild.RestartAttribute, "true")!;
             _node.Become(CibChanges.Apply(_node.View.Cib, support).Cib);
         }
 

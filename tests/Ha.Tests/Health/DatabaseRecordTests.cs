@@ -10,7 +10,8 @@ public sealed class DatabaseRecordTests
     private const string Record = "5 7 n1 1 2:0/0 n2";
 
     private readonly HealthWorld _world = new(Named("db"));
-    private readonly CibChange.SetConfiguration _rename = new(new HealthWorld(Named("shop")).Cib.Configuration, "", null, "");
+    private readonly CibChange.SetConfiguration _rename =
+        new(new HealthWorld(Named("shop")).Cib.Configuration, "", null, "");
 
     public DatabaseRecordTests() => _world.Set("postgresql-record-db", Record);
 

@@ -83,7 +83,8 @@ public sealed class DatabaseStatusTests
         Assert.Empty(DatabaseView.BlockedWithout(With(), "n2"));
         _world.Do("attribute n3 standby true", "");
         _world.Do("settle", "");
-        Assert.StartsWith("writes to db", Ha.Api.Procedures.PatchRules.WhyNeeded(With(), "n2", false, _world.Now), StringComparison.Ordinal);
+        Assert.StartsWith("writes to db", Ha.Api.Procedures.PatchRules.WhyNeeded(
+            With(), "n2", false, _world.Now), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -24,7 +24,8 @@ public sealed class PatchTests
             """));
         _world.Do("join n1 n2 n3", "");
         _world.Apply(PatchRules.Drain("n2", isOn: true));
-        _world.Apply(PatchLock.Replace(_world.Cib, new PatchLock("n2", PatchPhase.Rebooting, _world.Now + 600) { Boot = "a/1" }, ""));
+        _world.Apply(PatchLock.Replace(
+            _world.Cib, new PatchLock("n2", PatchPhase.Rebooting, _world.Now + 600) { Boot = "a/1" }, ""));
         _world.Do("settle", "");
     }
 

@@ -116,8 +116,9 @@ internal static class CommandManual
             ("List the problems", "ha conditions list"),
             ("Accept that n3 is down until it returns", "ha conditions ack node-down/n3")),
         new("procedures", Inspect, """
-            The cluster itself carries out 'ha cluster stop', 'ha cluster dissolve', 'ha cluster leave', 'ha node patch',
-            'ha db restart' and 'ha db reclone', so they continue if your connection or the coordinator is lost.
+            The cluster itself carries out 'ha cluster stop', 'ha cluster dissolve', 'ha cluster leave',
+            'ha node patch', 'ha db restart' and 'ha db reclone'. They continue if your connection or the coordinator
+            is lost.
             """,
             ("Wait until a replica has been rebuilt", "ha procedures wait db-reclone/db/n2"),
             ("Cancel a rolling restart", "ha procedures cancel db-restart/db")),

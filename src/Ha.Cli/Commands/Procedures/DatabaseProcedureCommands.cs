@@ -37,7 +37,8 @@ internal static class DatabaseProcedureCommands
             }
 
             var reply = answer.Change! with { Text = waits ? end.Text : ProcedureClient.Continues(end.Key) };
-            call.Print(reply with { Settled = waits ? true : null }, ReplyJson.Default.ChangeReply, one => $"{one.Text}\n");
+            call.Print(
+                reply with { Settled = waits ? true : null }, ReplyJson.Default.ChangeReply, one => $"{one.Text}\n");
             return ExitCode.Ok;
         });
         return command;

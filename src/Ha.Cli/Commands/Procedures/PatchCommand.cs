@@ -52,7 +52,8 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
 
             var run = new PatchCommand(call, state, cib, cancel);
             var request = new ProcedureRequest(
-                ProcedureRequest.Start, run.Key, parsed.GetValue(dryRun), Reboot: parsed.GetValue(reboot), Attended: true,
+                ProcedureRequest.Start, run.Key, parsed.GetValue(dryRun),
+                Reboot: parsed.GetValue(reboot), Attended: true,
                 TimeoutSeconds: ProcedureClient.SecondsOf(Arguments.Duration(parsed.GetValue(within))));
             return await (parsed.GetValue(unlock) ? run.Unlock(request.DryRun)
                 : run.Run(request, program, [.. parsed.Tokens.Select(token => token.Value)]));
@@ -184,12 +185,20 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
         using var client = call.ConnectForChange();
         var change = PatchLock.Replace(cib, null, $"released the 'ha node patch' lock of {node}");
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
-        return sent.Value is { Outcome: not "ok" } reply ? new ErrorReply { Code = ExitCode.Failed, Text = reply.Text } : sent.Error;
+        return sent.Value is { Outcome: not "ok" } reply
+            ? new ErrorReply { Code = ExitCode.Failed, Text = reply.Text } : sent.Error;
     }
 
     private int Done(string text, bool isChanged = true)
     {
-        var reply = new ChangeReply { Outcome = "ok", Text = text, Epoch = state.Epoch, Revision = cib.Revision, Changed = isChanged };
+        var reply = new ChangeReply
+        {
+            Outcome = "ok",
+            Text = text,
+            Epoch = state.Epoch,
+            Revision = cib.Revision,
+            Changed = isChanged,
+        };
         call.Print(reply, ReplyJson.Default.ChangeReply, done => done.Text + "\n");
         return ExitCode.Ok;
     }

@@ -89,7 +89,8 @@ internal sealed class ProcedureClient(Invocation call, CancellationToken cancel)
             Show(last);
             await Pause();
             var (list, error) = await List();
-            if (error is { Code: ExitCode.Unreachable } && last.Phase is ClusterStop.StopDaemons or ClusterLeave.StopDaemon)
+            if (error is { Code: ExitCode.Unreachable }
+                && last.Phase is ClusterStop.StopDaemons or ClusterLeave.StopDaemon)
             {
                 return new(last, null);
             }
