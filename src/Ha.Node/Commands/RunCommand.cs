@@ -82,6 +82,7 @@ internal static class RunCommand
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Leave(context, host));
             await host.Start(CancellationToken.None);
+            await StartupWaits.Rejoined(host, host.End);
             ReadyNotice.Send(systemd);
             return await host.End;
         }

@@ -69,6 +69,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly ConnectionTracker _clients;
     private readonly AlertReceivers _receivers;
     private readonly AlertDispatcher _alerts;
+    private readonly ReplicaView _initialView;
     private readonly OffConfirmations _confirmations;
 
     // Called in order after each change of the replicated state. They run on the replica actor's thread, so they must
@@ -117,7 +118,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db")) { Boot = started.Boot };
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
         _link = EngineChoice.LinkOf(settings, this, Log);
-        View = new ReplicaView(
+        View = _initialView = new ReplicaView(
             settings.Name, Cib.Empty, new EpochState.Inactive("The ha daemon is starting.", false, TimeSpan.Zero), 0, []);
         var secrets = OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
@@ -193,6 +194,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         StartDrivingProcedures();
         StartReportingConditions();
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
+        await StartupWaits.Loaded(this, _initialView, End);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
         _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
         _health = _settings.HealthListen is { } address
