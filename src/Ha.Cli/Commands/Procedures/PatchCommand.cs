@@ -65,13 +65,14 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
         || (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
             .Any(directory => File.Exists(Path.Combine(directory, program)));
 
-    private static async Task<string?> Execute(string[] program)
+    private static async Task<string?> Execute(string[] program, int alsoOk = 0)
     {
         try
         {
             using var process = Process.Start(program[0], program[1..]);
             await process.WaitForExitAsync(CancellationToken.None);
-            return process.ExitCode == 0 ? null : $"{Path.GetFileName(program[0])} exited with status {process.ExitCode}";
+            return process.ExitCode == 0 || process.ExitCode == alsoOk ? null
+                : $"{Path.GetFileName(program[0])} exited with status {process.ExitCode}";
         }
         catch (Win32Exception e)
         {
@@ -116,8 +117,14 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
             return code;
         }
 
-        if (Interruption.IsHangUp || (await _client.List()).Value is not { } list || list.Procedures.Any(
-            one => one.Key == Key && one is { Code: null, Phase: not (NodePatch.Queued or NodePatch.Drain) }))
+        var list = (await _client.List()).Value;
+        var phase = list?.Procedures.FirstOrDefault(one => one.Key == Key && one.Code is null)?.Phase;
+        if (phase == NodePatch.Reboot)
+        {
+            return Rebooting();
+        }
+
+        if (Interruption.IsHangUp || list is null || phase is not (null or NodePatch.Queued or NodePatch.Drain))
         {
             return call.Fail(ExitCode.TimedOut, $"The update continues in the background, with its output in {run.OutputDirectory}. To follow it, run 'ha procedures wait {Key}'.");
         }
@@ -145,14 +152,18 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
             return reached is null ? call.Fail(error!) : Done($"'ha node patch' has finished. {reached.Text}");
         }
 
-        if (await Execute(["systemctl", "reboot"]) is { } failure)
+        // The shutdown can send SIGTERM to systemctl and to this process before systemctl has exited.
+        if (await Execute(["systemctl", "reboot"], alsoOk: 128 + 15) is { } failure && !cancel.IsCancellationRequested)
         {
             return call.Fail(await Continue(failure) ?? (await _client.Follow(reached)).Error
                 ?? new ErrorReply { Code = ExitCode.Failed, Text = failure });
         }
 
-        return Done($"Rebooting. After the reboot, the ha daemon takes {state.Node} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.");
+        return Rebooting();
     }
+
+    private int Rebooting() =>
+        Done($"Rebooting. After the reboot, the ha daemon takes {state.Node} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.");
 
     // A refusal means that the procedure has ended or moved on, which the caller then sees.
     private async Task<ErrorReply?> Continue(string? failure)
