@@ -21,6 +21,23 @@ public sealed class AsynchronousDatabaseTests
         lab.Until("its event", () => lab.Events(2).Contains("WARNING: n1 is offline", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Without_that_choice_a_primary_that_has_no_replica_is_an_outage()
+    {
+        using var lab = Lab.Up(3, Engine.Embedded);
+        LabDatabase.Postgres.Start(lab, "postgres");
+        string? State() => lab.Status(1)?.GetProperty("state").GetString();
+        lab.Until("a healthy database", () => State() == "HEALTHY" && lab.HaveAddress() is ["n1"]);
+        Assert.Equal(0, lab.Ha(1, "node", "drain", "n2", "--wait=2m").Code);
+        Assert.Equal("DEGRADED", State());
+
+        Assert.Equal(0, lab.Ha(1, "node", "drain", "n3").Code);
+        lab.Until("the alert", () => lab.Events(1).Contains("CRITICAL: db cannot commit writes", StringComparison.Ordinal));
+        Assert.Equal("DOWN", State());
+        Assert.Equal(0, lab.Ha(1, "node", "undrain", "n3").Code);
+        lab.Until("its end", () => State() == "DEGRADED");
+    }
+
     private static List<string?> Problems(Lab lab) => lab.Status(2) is not { } status ? [] :
     [
         .. status.GetProperty("conditions").EnumerateArray().Where(one => !one.TryGetProperty("cause", out _))

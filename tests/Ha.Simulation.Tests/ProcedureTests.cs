@@ -123,6 +123,18 @@ public sealed class ProcedureTests
     }
 
     [Fact]
+    public void The_last_replica_leaves_with_a_warning_and_the_blocked_writes_are_an_outage()
+    {
+        using var world = Started(Leave);
+        world.Scene.Until(() => world.Find(Leave)?.State == "done");
+        world.Scene.Stays(() => true, seconds: 40);
+        Assert.NotEqual("DOWN", StatusView.Of(world.InputOf("n1")).State);
+        Assert.NotEmpty(world.Send("n2", "start", "cluster-leave/n2").Warning);
+        world.Scene.Until(() => world.Find("cluster-leave/n2")?.State == "done");
+        Assert.Contains(Conditions.Of(world.InputOf("n1")), one => one.Kind == DatabaseConditions.WritesBlocked);
+    }
+
+    [Fact]
     public void Two_nodes_that_leave_together_take_turns()
     {
         using var world = Started(Leave);

@@ -1,3 +1,4 @@
+using Ha.Actors.Membership;
 using Ha.Api.Views;
 using Ha.Databases;
 using Ha.InformationBase.Model;
@@ -8,11 +9,43 @@ namespace Ha.Api.Health;
 /// <summary>What the database agents do not report as warnings themselves.</summary>
 internal static class DatabaseConditions
 {
+    public static readonly ConditionKind WritesBlocked = new("database-writes-blocked", Severity.Critical);
     public static readonly ConditionKind RoleUnknown = new("database-role-unknown", Severity.Warning);
     public static readonly ConditionKind Asynchronous = new("database-asynchronous", Severity.Info) { IsChosen = true };
     public static readonly ConditionKind FailureLimit = new("database-failure-limit", Severity.Info) { IsChosen = true };
 
-    public static IEnumerable<Condition> Of(HealthInput input) => DatabaseView.All(input.Cib).SelectMany(Of);
+    // A replica keeps replicating while its daemon restarts, and the new agent needs a moment to report that.
+    private const int ReportSeconds = 30;
+
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+        DatabaseView.All(input.Cib).SelectMany(database => Blocked(input, database).Concat(Of(database)));
+
+    private static IEnumerable<Condition> Blocked(HealthInput input, DatabaseView database)
+    {
+        if (!input.View.IsActive || database is not { Primary: { } primary, Record: { } record, ContinuesAlone: false })
+        {
+            return [];
+        }
+
+        var others = Witnesses.OtherNodes(input.Cib.Configuration).Select(node => node.Name).Except([primary]).ToList();
+        var absent = others.FindAll(node => !MayReplicate(database, node, input.Now));
+        var text = $"{database.Id} cannot commit writes, because too few replicas are connected to its primary on {primary}. Restore a replica, or set the resource parameter when_alone = go-on.";
+        return others.Count - absent.Count >= record.Needed ? []
+            : [WritesBlocked.Of(database.Id, text, $"ha why {database.Id}").CausedBy(absent.SelectMany(NodeConditions.KeysOf))];
+    }
+
+    private static bool MayReplicate(DatabaseView database, string node, long now)
+    {
+        if (database.Cib.Status.Find(node) is not { IsProcessUp: true } state)
+        {
+            return !MembershipRules.IsDown(database.Cib, node);
+        }
+
+        var isStopped = state.HistoryOf(database.Id) is { } history && ActivityChecks.Of(history) == Activity.Stopped
+            && history.Entries.All(entry => entry.Status != OperationStatus.Pending);
+        return database.Published(node, DatabaseNames.Lag) is not null
+            || (!isStopped && now - state.ProcessSince < ReportSeconds);
+    }
 
     private static IEnumerable<Condition> Of(DatabaseView database)
     {

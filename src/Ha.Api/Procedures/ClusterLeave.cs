@@ -42,10 +42,13 @@ internal sealed class ClusterLeave() : ProcedureKind("cluster-leave", Node)
         }
 
         var stopped = PreviewView.StoppedByDrain(cib, PatchRules.Drain(node, isOn: true), input.Now);
+        string[] outage = stopped.Count > 0 ? [$"No other node can run {string.Join(", ", stopped)}, so this causes an outage."] : [];
+        var blocked = DatabaseView.BlockedWithout(cib, node).Select(database =>
+            $"All writes to {database} will then be blocked, because too few replicas remain. First add a node, or set the resource parameter when_alone = go-on.");
         return new(wanted with { Phase = Queued }, $"{node} will leave the cluster permanently, after its resources have moved to other nodes.")
         {
             NeedsYes = true,
-            Warning = stopped.Count > 0 ? $"No other node can run {string.Join(", ", stopped)}, so this causes an outage." : "",
+            Warning = string.Join(' ', outage.Concat(blocked)),
         };
     }
 

@@ -169,7 +169,8 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
 
         if (Obstacle(input, procedure) is { } obstacle)
         {
-            return Fail(procedure, ExitCode.Refused, $"'ha node patch' did not start on {node}, because {obstacle}. Run 'ha status' for details. To accept a warning, run 'ha conditions ack KEY'.")
+            var advice = StatusView.Of(input).State == "DEGRADED" ? " To accept a warning, run 'ha conditions ack KEY'." : "";
+            return Fail(procedure, ExitCode.Refused, $"'ha node patch' did not start on {node}, because {obstacle}. Run 'ha status' for details.{advice}")
                 with { AfterSeconds = PatienceSeconds };
         }
 
@@ -200,7 +201,10 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
         const string error = "some of the node's resources cannot run on another node, so nothing was patched and the node was taken out of standby again";
         var step = status.State != "DOWN" && status.Nodes.Any(one => one.Name == node && one.Tasks == 0)
             ? Enter(procedure, Update) : new(null, PatchRules.Drain(node, isOn: false), held.Fail(input.Cib, error));
-        return step with { AfterSeconds = 2 };
+
+        // After a switchover, writes are blocked until the other replicas have reconnected.
+        var isReconnecting = status.Conditions!.Any(one => one.Code == DatabaseConditions.WritesBlocked.Code);
+        return step with { AfterSeconds = isReconnecting ? PatienceSeconds : 2 };
     }
 
     // A package script may have started a service that the cluster manages. A reboot ends it anyway.

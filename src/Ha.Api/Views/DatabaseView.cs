@@ -110,7 +110,8 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         .OfType<Primitive>().Where(one => one.Id == Id).Select(one => Cib.Configuration.WithTemplate(one).Parameters)
         .FirstOrDefault();
 
-    private bool ContinuesAlone => Parameter("when_alone") == "go-on";
+    /// <summary>True if the primary stops waiting for replicas that are gone.</summary>
+    public bool ContinuesAlone => Parameter("when_alone") == "go-on";
 
     private DatabaseReply ServerOn(string node)
     {

@@ -142,6 +142,11 @@ internal static class LeaveCommand
     {
         var client = new ProcedureClient(call, cancel) { CancelsOnInterrupt = true };
         var (answer, error) = await client.Send(RequestOf(settings));
+        if (answer is { Warning.Length: > 0 })
+        {
+            call.Note($"Warning: {answer.Warning}");
+        }
+
         return error ?? (await client.Follow(answer!.Procedure)).Error;
     }
 

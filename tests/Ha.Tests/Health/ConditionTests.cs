@@ -56,6 +56,7 @@ public sealed class ConditionTests
         ["agent-warning/vip/n3"] = Attribute("vip-note-vip", "no BGP session"),
         ["database-role-unknown/db/n1"] = new(StartDatabase, world => world.Do("meta dbs target-role Stopped; settle")),
         ["database-asynchronous/db"] = File(Database + "resources.db.params { synchronous = \"off\", max_loss = 1000 }"),
+        ["database-writes-blocked/db"] = new(LoseReplication, world => world.Do("transient n2 postgresql-lag-db 0")),
         ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
         ["node-not-listed/n3"] = Option(MemberList.Option, Members(2)),
@@ -148,6 +149,13 @@ public sealed class ConditionTests
         var world = new HealthWorld();
         world.Do("meta vip target-role Stopped; settle");
         Assert.Empty(OutcomeView.Failures(new CibChange.Cleanup(null, null, ""), world.Cib, world.Cib, world.Now));
+    }
+
+    private static void LoseReplication(HealthWorld world)
+    {
+        world.Configure(Database);
+        world.Set("postgresql-record-db", "5 7 n1 1 2:0/0 n2");
+        world.Do("transient n1 master-db 1000; transient n1 postgresql-primary-db ready; settle; pass 60");
     }
 
     private static void EndStop(HealthWorld world, string state) =>
