@@ -27,7 +27,7 @@ internal static class FeatureLevels
     public const int Procedures = 3;
 
     /// <summary>The transient node attribute with a daemon's level.</summary>
-    public const string Attribute = "#ha-feature-level";
+    public const string Attribute = NodeVersions.LevelAttribute;
 
     /// <summary>The cluster option with the committed level.</summary>
     public const string Option = JsonRecords.Prefix + "feature-level";

@@ -27,10 +27,9 @@ public sealed class ReleasedRecordTests
         Assert.Equal(Text("cib.xml"), CibXmlWriter.Write(cib).TrimEnd());
         Assert.Equal(Text("cluster.conf"), cib.SourceText.TrimEnd());
 
-        // This build adds only the fence device's default monitor. The recorded times are those of n1.
+        // The recorded times are those of n1.
         var plan = PolicyEngine.Plan(cib, RecordedAt);
-        Assert.True(Assert.Single(plan.Graph.Actions) is { Task: "monitor", Agent.IsFencing: true });
-        AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds", "transition");
+        AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds");
         AssertSame("fencing.json", FenceView.History(HealthRules.FencingOf(node.View), null));
         AssertSame("events.json", await new EventFilter(null, null, null, null, null).Find(node, 0, default), "at");
     }
