@@ -3,7 +3,7 @@ using Ha.InformationBase.Records;
 
 namespace Ha.Api.Health;
 
-/// <summary>Procedures that have failed. Their client may be gone, so that nobody has seen the error.</summary>
+/// <summary>Procedures that have failed. Their client may have exited before it could show the error.</summary>
 internal static class ProcedureConditions
 {
     public static readonly ConditionKind Failed = new("procedure-failed", Severity.Warning);

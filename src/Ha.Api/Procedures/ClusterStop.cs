@@ -152,7 +152,7 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     private ProcedureStep? AwaitDaemons(HealthInput input, Procedure procedure)
     {
         var remaining = Remaining(input.Cib, procedure);
-        if (input.Now - procedure.ChangedAt > ExitTimeoutSeconds)
+        if (input.Now - procedure.ChangedAt > ExitTimeoutSeconds + (2 * input.View.DetectionTime.TotalSeconds))
         {
             return Fail(procedure, ExitCode.TimedOut, $"All resources are stopped, but ha has not stopped on {string.Join(", ", remaining)}. Check 'journalctl -u ha' there.");
         }

@@ -68,7 +68,7 @@ internal sealed class DatabaseReclone() : DatabaseProcedure("db-reclone", Databa
     };
 
     public override string DescribeCancel(Procedure procedure) =>
-        "A copy that has begun is completed, and no new one is requested.";
+        "A running copy is completed, and no new one is requested.";
 
     protected override string ServerOf(Procedure procedure) => procedure.Node;
 

@@ -60,7 +60,7 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
     }
 
     public override string DescribeCancel(Procedure procedure) =>
-        "A restart or switchover that has begun is completed, and no further server is restarted.";
+        "A running restart or switchover is completed, and no further server is restarted.";
 
     protected override string ServerOf(Procedure procedure) => procedure.Words(Queue).FirstOrDefault("");
 

@@ -76,7 +76,7 @@ internal abstract class ProcedureKind(string name, params string[] arguments)
     /// <summary>Returns false once a running procedure has done something that cannot be undone.</summary>
     public virtual bool CanCancel(Procedure procedure) => true;
 
-    /// <summary>Returns a procedure for what the command of a release without procedures has begun, or null. It can be
+    /// <summary>Returns a procedure for what the command of a release without procedures started, or null. It can be
     /// shown and canceled, but no daemon drives it.</summary>
     public virtual Procedure? Unrecorded(Cib cib) => null;
 

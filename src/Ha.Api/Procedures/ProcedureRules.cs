@@ -16,7 +16,7 @@ namespace Ha.Api.Procedures;
 /// </remarks>
 internal static class ProcedureRules
 {
-    // A result stays for its client, and a failure until somebody has had time to see it.
+    // A result stays for its client, and a failure until an administrator has had time to see it.
     private const int KeptSeconds = 3600;
     private const int FailureKeptSeconds = 24 * 3600;
 

@@ -4,7 +4,7 @@ using Ha.Policy;
 
 namespace Ha.Simulation.Fakes;
 
-/// <summary>Runs a <see cref="ProcedureActor"/> in each daemon, and stands in for its host.</summary>
+/// <summary>Runs a <see cref="ProcedureActor"/> in each daemon, and simulates its host.</summary>
 internal sealed class SimulatedProcedures(SimulatedCluster cluster)
 {
     private readonly HashSet<(string Host, int Incarnation)> _stopping = [];
