@@ -228,7 +228,7 @@ class BgpRun:
         wait("no sessions", lambda: all("ipv4" in self.attribute(host, "vip-bgp-down") for host in SUBNET), every=1)
         self.net.ha("n1", "stop", "www", "--yes", "--wait")
         self.net.ha("n1", "start", "www", "--yes")
-        wait("a waiting start", lambda: "waiting for a BGP session" in self.net.ha("n1", "status"), every=1)
+        wait("a start without a route", lambda: "is not advertised" in self.net.ha("n1", "status"), every=1)
         self.accept_peers(True)
         self.net.expect_state("n1", "HEALTHY")
         self.wait_for_sessions()

@@ -1,13 +1,16 @@
 using Akka.Actor;
+using Ha.Actors.Checks;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
+using Ha.Actors.Readiness;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Readiness;
 
 namespace Ha.Actors;
 
@@ -43,6 +46,9 @@ public sealed record NodePorts(
     /// <summary>Returns why these <c>fence_sbd</c> devices could not reset this host, or an empty string.</summary>
     public Func<ValueList<Primitive>, Task<string>> SbdProblem { get; init; } = static _ => Task.FromResult("");
 
+    /// <summary>Runs checks and observes readiness; null to do neither.</summary>
+    public IServiceProbes? Probes { get; init; }
+
     /// <summary>The disk whose free space the node reports, or null for none.</summary>
     public StateDisk? Disk { get; init; }
 
@@ -64,6 +70,8 @@ public sealed class NodeActor : UntypedActor
     private readonly IActorRef _replica;
     private readonly IActorRef _executor;
     private readonly IActorRef? _watchdog;
+    private readonly IActorRef? _checks;
+    private readonly IActorRef? _readiness;
 
     /// <summary>Creates and starts all of the node's actors.</summary>
     public NodeActor(NodePorts ports)
@@ -99,6 +107,14 @@ public sealed class NodeActor : UntypedActor
             Context.ActorOf(Props.Create(() => new MembershipActor(replica, members, incarnation)), "membership");
         }
 
+        if (ports.Probes is not null)
+        {
+            _checks = Context.ActorOf(Props.Create(() => new CheckActor(replica, executor, actorPorts)), "checks");
+            Context.ActorOf(Props.Create(() => new RemoteCheckActor(replica, actorPorts)), "remote-checks");
+            _readiness = Context.ActorOf(
+                Props.Create(() => new ReadinessActor(replica, executor, actorPorts)), "readiness");
+        }
+
         (_replica, _executor) = (replica, executor);
     }
 
@@ -112,6 +128,12 @@ public sealed class NodeActor : UntypedActor
                 break;
             case ExecutorMessage:
                 _executor.Forward(message);
+                break;
+            case UnconfirmedResult:
+                _checks?.Forward(message);
+                break;
+            case ObserveNow:
+                _readiness?.Forward(message);
                 break;
             case ExecutorIdle:
                 _watchdog?.Forward(message);

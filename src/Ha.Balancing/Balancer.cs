@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Checks;
 
@@ -56,7 +57,7 @@ public sealed record Balancer
     public int Port { get; init; }
 
     /// <summary>The health check of servers that have none of their own; null for no check.</summary>
-    public ServerCheck? Check { get; init; }
+    public ServiceCheck? Check { get; init; }
 
     /// <summary>How long after a client's last new connection it still gets the same server; zero for no
     /// persistence.</summary>
@@ -101,38 +102,4 @@ public sealed record Balancer
 /// <param name="Target">The address and port; null for a node without a suitable address.</param>
 /// <param name="Weight">The server's share of new connections.</param>
 /// <param name="Check">The health check; null if the server is assumed to be healthy.</param>
-public sealed record Server(string Name, IPEndPoint? Target, int Weight, ServerCheck? Check);
-
-/// <summary>A server's health check. Without a command or an HTTP request, it opens a TCP connection.</summary>
-public sealed record ServerCheck
-{
-    /// <summary>The HTTP request; null for none.</summary>
-    public HttpProbe? Http { get; init; }
-
-    /// <summary>The script and its arguments; empty for none.</summary>
-    public ValueList<string> Command { get; init; }
-
-    /// <summary>The account that runs the script, as USER or USER:GROUP; empty for the default.</summary>
-    public string User { get; init; } = "";
-
-    /// <summary>The address to check; null for the server's.</summary>
-    public IPAddress? Address { get; init; }
-
-    /// <summary>The port to check; null for the server's.</summary>
-    public int? Port { get; init; }
-
-    /// <summary>The pause between two runs. The default takes a killed server out within a second.</summary>
-    public TimeSpan Interval { get; init; } = TimeSpan.FromMilliseconds(300);
-
-    /// <summary>The pause after a failure that has not taken the server out; null for <see cref="Interval"/>.</summary>
-    public TimeSpan? RetryInterval { get; init; }
-
-    /// <summary>The timeout of one run.</summary>
-    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>The number of consecutive successes after which a failing server is in again.</summary>
-    public int Rise { get; init; } = 2;
-
-    /// <summary>The number of consecutive failures after which a server is out.</summary>
-    public int Fall { get; init; } = 2;
-}
+public sealed record Server(string Name, IPEndPoint? Target, int Weight, ServiceCheck? Check);

@@ -1,14 +1,16 @@
 using System.Collections.Concurrent;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Metadata;
+using Ha.Resources.Readiness;
 
 namespace Ha.Balancing;
 
 /// <summary>The ha:balancer agent. A balancer is running on a node while its nftables table exists there. A failing
 /// server is no failure of the resource, because restarting or moving the balancer would not help.</summary>
-public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisposable
+public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IReadinessSource, IDisposable
 {
     /// <summary>The entry that registers this agent as a built-in agent.</summary>
     public static readonly BuiltInAgent Registration = new()
@@ -37,6 +39,11 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisp
                 ? ReloadSupport.RestartParametersOf(BalancerParameters.Metadata) : null,
         };
     }
+
+    /// <inheritdoc/>
+    public Observation Observe(Primitive primitive, Configuration configuration) =>
+        _running.GetValueOrDefault(primitive.Id)?.Runner.Readiness
+        ?? (Nftables.Program is null ? new(ResourceReadiness.NotReady(Nftables.Missing)) : ServerRules.NotRunning);
 
     /// <summary>Stops the health checks. The rules stay in effect, and the next daemon adopts them.</summary>
     public void Dispose()
@@ -90,7 +97,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IDisp
         var running = _running.GetOrAdd(balancer.Id, id => new ClusterBalancer(id, table, context, IsStray));
         var error = await running.Runner.Configure(
             balancer, request.Action == OperationName.Monitor ? default : request.Timeout * 0.75);
-        await running.PublishReadiness();
+        await context.PublishReadiness(balancer.Id);
         return Outcome(error);
     }
 

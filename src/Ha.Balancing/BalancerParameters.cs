@@ -41,7 +41,7 @@ internal static class BalancerParameters
             && BalancerSchema.Balancer.Keys.Any(key => key.Name == field.Name)
         select new NameValue(
             NameOf(field.Name),
-            field.Value is HoconScalar scalar ? scalar.Text : HoconWriter.Line(Requoted(field.Value)),
+            field.Value is HoconScalar scalar ? scalar.Text : SectionValues.OneLine(field.Value),
             FileScope.OriginOf(field.At));
 
     /// <summary>Reads a resource's balancer. Parameters in sets with a rule are ignored.</summary>
@@ -80,13 +80,4 @@ internal static class BalancerParameters
     }
 
     private static string NameOf(string key) => key.Replace('-', '_');
-
-    // A value that was concatenated or substituted may need quotes that it did not have in the file.
-    private static HoconValue Requoted(HoconValue value) => value switch
-    {
-        HoconObject body => HoconWriter.Object(body.Fields.Select(field => (field.Name, Requoted(field.Value)))),
-        HoconArray list => HoconWriter.List(list.Items.Select(Requoted)),
-        HoconScalar { IsNull: false } scalar => HoconWriter.Text(scalar.Text),
-        _ => value,
-    };
 }

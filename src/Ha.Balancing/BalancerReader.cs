@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Checks;
@@ -13,7 +14,6 @@ internal static class BalancerReader
 {
     private const int MysqlPort = 3306;
 
-    private const int MaxRuns = 1000;
     private static readonly TimeSpan s_day = TimeSpan.FromDays(1);
 
     /// <summary>Reads the balancers section of a file for <c>ha vrrp run</c>.</summary>
@@ -60,7 +60,8 @@ internal static class BalancerReader
             },
             ServersOf = scope.Text("servers-of") ?? "",
             Port = port,
-            Check = scope.Object("check") is { } check ? CheckOf(check) : isUdp ? null : new ServerCheck(),
+            Check = scope.Object("check") is { } check ? CheckReader.OfServer(check) : isUdp
+                ? null : new ServiceCheck(),
             Persistence = DurationInRange(scope, "persistence", TimeSpan.Zero, s_day) ?? TimeSpan.Zero,
             IsSourceHashed = scope.Boolean("source-hash") ?? false,
             ExpectsReplies = scope.Boolean("expect-replies"),
@@ -88,7 +89,7 @@ internal static class BalancerReader
                 "merge the two balancers, or change the listen address or port of one of them");
         }
 
-        static bool IsBare(ServerCheck? check, int? port) =>
+        static bool IsBare(ServiceCheck? check, int? port) =>
             check is { Http: null, Command.IsEmpty: true } && (check.Port ?? port) == MysqlPort;
         foreach (var balancer in balancers.Where(one => one.ServersOf.Length > 0 ? IsBare(one.Check, one.Port)
             : one.Servers.Any(server => IsBare(server.Check, server.Target?.Port))))
@@ -165,7 +166,7 @@ internal static class BalancerReader
             ? null : TargetOf(scope, "address", balancer, targets);
         var server = new Server(
             name, target, InRange(scope, "weight", 0, ushort.MaxValue) ?? 1,
-            scope.Object("check") is { } check ? CheckOf(check, balancer.Check) : balancer.Check);
+            scope.Object("check") is { } check ? CheckReader.OfServer(check, balancer.Check) : balancer.Check);
         scope.RejectUnknownKeys(BalancerSchema.Server);
         return server;
     }
@@ -203,90 +204,6 @@ internal static class BalancerReader
 
         return target;
     }
-
-    // A server's check without http or command only adjusts the balancer's check.
-    private static ServerCheck? CheckOf(FileScope scope, ServerCheck? inherited = null)
-    {
-        var (command, address) = (scope.Texts("command"), scope.Text("address"));
-        var defaults = (scope.Raw("http") is null or HoconScalar { IsNull: true } && command.IsEmpty ? inherited : null)
-            ?? new ServerCheck();
-        var check = new ServerCheck
-        {
-            Http = HttpOf(scope, defaults.Http),
-            Command = command.IsEmpty ? defaults.Command : command,
-            User = AccountOf(scope, "user") is [_, ..] user ? user : defaults.User,
-            Address = address is null ? defaults.Address : EndpointText.Address(address),
-            Port = InRange(scope, "port", 1, ushort.MaxValue) ?? defaults.Port,
-            Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(100), s_day)
-                ?? (command.IsEmpty ? defaults.Interval : TimeSpan.FromSeconds(1)),
-            RetryInterval = DurationInRange(scope, "retry-interval", TimeSpan.FromMilliseconds(100), s_day)
-                ?? defaults.RetryInterval,
-            Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)) ?? defaults.Timeout,
-            Rise = InRange(scope, "rise", 1, MaxRuns) ?? defaults.Rise,
-            Fall = InRange(scope, "fall", 1, MaxRuns) ?? defaults.Fall,
-        };
-        if (address is not null && check.Address is null)
-        {
-            ReportInvalid(scope, "address", address, "write an IP address, such as 192.0.2.21");
-        }
-
-        if (!command.IsEmpty && check.Http is not null)
-        {
-            Refuse(scope, "command", $"{scope.Path} has both http and command, but a health check can use only one of these settings", "remove either 'http' or 'command' from the check");
-        }
-        else if (!command.IsEmpty && (!command[0].StartsWith('/') || command.Any(word => word.Contains('\0'))))
-        {
-            ReportInvalid(scope, "command", command[0], "use the program's absolute path, and make each argument a separate list item");
-        }
-
-        var isEnabled = scope.Boolean("enabled") ?? true;
-        scope.RejectUnknownKeys(BalancerSchema.Check);
-        return isEnabled ? check : null;
-    }
-
-    private static HttpProbe? HttpOf(FileScope scope, HttpProbe? inherited)
-    {
-        var (path, host) = (scope.Text("http") ?? inherited?.Path, scope.Text("host") ?? inherited?.Host ?? "");
-        var isTls = scope.Boolean("tls") ?? inherited?.IsTls ?? false;
-        var statuses = scope.Texts("status").Select(text => StatusOf(scope, text)).ToValueList();
-        if (path is null)
-        {
-            if (host.Length > 0 || isTls || !statuses.IsEmpty)
-            {
-                Refuse(scope, "http", $"{scope.Path} sets 'tls', 'host' or 'status', which apply only to an HTTP check", "add http = \"/\"");
-            }
-
-            return null;
-        }
-
-        if (!path.StartsWith('/') || !HttpProbe.IsSafe(path))
-        {
-            ReportInvalid(scope, "http", path, $"write a path that starts with /, in at most {HttpProbe.MaxLength} ASCII characters, and percent-encode spaces");
-        }
-
-        if (!HttpProbe.IsSafe(host))
-        {
-            ReportInvalid(scope, "host", host, "write a host name in ASCII, without spaces");
-        }
-
-        return new HttpProbe(
-            path, host, isTls, statuses.IsEmpty ? inherited?.Statuses ?? HttpProbe.Successful : statuses);
-    }
-
-    private static (int First, int Last) StatusOf(FileScope scope, string text)
-    {
-        var codes = text.Split('-').Select(part =>
-            int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var code) ? code : 0).ToList();
-        if (codes.Count > 2 || codes[0] < 100 || codes[^1] > 599 || codes[0] > codes[^1])
-        {
-            ReportInvalid(scope, "status", text, "write status codes from 100 to 599, or ranges such as 200-299");
-        }
-
-        return (codes[0], codes[^1]);
-    }
-
-    private static void ReportInvalid(FileScope scope, string key, string text, string fix) =>
-        ReportError(scope, key, $"{scope.Join(key)} has the invalid value '{NameChecks.ForDisplay(text)}'", fix);
 
     private static void Refuse(FileScope scope, string key, string what, string fix) =>
         scope.Diagnostics.Error("HA2180", scope.PlaceOf(key), what, fix);

@@ -2,6 +2,9 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Checks;
+using Ha.Resources.Linux;
+using Ha.Resources.Readiness;
 
 namespace Ha.Balancing;
 
@@ -31,6 +34,7 @@ internal sealed class BalancerRunner(
     private readonly Channel<bool> _wakes = Channel.CreateBounded<bool>(1);
     private readonly Dictionary<IPEndPoint, ServerWatch> _watches = [];
     private readonly long _origin = time.GetTimestamp();
+    private readonly ConntrackLevel _conntrack = new(KernelFile.Read);
     private Balancer? _balancer;
     private HashSet<string> _inheritedChains = [];
     private Dictionary<IPEndPoint, ServerHealth?> _handedOver = [];
@@ -43,14 +47,13 @@ internal sealed class BalancerRunner(
     private int _failures;
     private string _error = "";
     private volatile BalancerReport? _report;
-    private volatile ServerAvailability? _availability;
+    private volatile Observation _readiness = ServerRules.NotRunning;
 
     /// <summary>The state after the last update; null before the first.</summary>
     public BalancerReport? Report => _report;
 
-    /// <summary>Whether this host could serve as the director; null before the first update. Faults in the clients'
-    /// traffic do not count, because only the current director can detect them.</summary>
-    public string? Readiness => _availability?.ReadinessAt(time.GetElapsedTime(_origin));
+    /// <summary>Whether this host could serve as the director. The fallback server does not count.</summary>
+    public Observation Readiness => _readiness;
 
     /// <summary>The settings that were last passed to <see cref="Configure"/>.</summary>
     public Balancer Configured => _balancer!;
@@ -183,8 +186,8 @@ internal sealed class BalancerRunner(
         var shown = _error.Length > 0 && _installed is not null ? _installed.Servers : servers;
         var (address, now) = (DirectorHost.Inspect(balancer.Listen.Address), time.GetElapsedTime(_origin));
         var problem = address.Problem(balancer, shown, IsRouted(balancer.Listen.Address));
-        problem = problem.Length > 0 ? problem : DirectorAddress.SourceProblem(balancer, shown, DirectorHost.SourceFor);
-        _availability = ServerAvailability.After(_availability, servers[..candidates.Count], now);
+        problem = problem.Length > 0 ? problem : DirectorAddress.SourceProblem(balancer, shown, CheckProbe.SourceFor);
+        _readiness = ServerRules.ReadinessOf(servers[..candidates.Count]);
         _traffic = _traffic with { HasReplied = _traffic.HasReplied || HasRepliedElsewhere(balancer) };
         if (address.IsActive && _installed is not null)
         {
@@ -197,6 +200,7 @@ internal sealed class BalancerRunner(
         problem = problem.Length == 0 ? ServerRules.CheckProblem(_watches.Values.Select(one => one.Health)) : problem;
         problem = problem.Length == 0 ? _candidates.Problem : problem;
         problem = problem.Length == 0 ? Strays.Problem() : problem;
+        problem = problem.Length == 0 ? _conntrack.Problem() : problem;
         var report = new BalancerReport(
             balancer.Id, host, balancer.ListenText, balancer.ForwardText, address.IsActive,
             _error.Length > 0 ? _error : problem,
@@ -208,7 +212,7 @@ internal sealed class BalancerRunner(
         LogChanges(report);
         ReplyingService = _traffic.HasReplied ? balancer.ListenText : null;
         _report = report;
-        Updated(_availability.HasServers);
+        Updated(!_readiness.Readiness.IsNotReady);
     }
 
     private List<ServerStatus> UpdateCandidates(Balancer balancer)
@@ -247,7 +251,7 @@ internal sealed class BalancerRunner(
 
     private ServerWatch Watch(Balancer balancer, Server server, ServerHealth? health) => new(
         balancer.Id, server, health, _installed is null && _inheritedChains.Contains(Ruleset.MarkerOf(server)), time,
-        Wake, () => _availability is { HasServers: false });
+        Wake, () => _readiness.Readiness.IsNotReady);
 
     private async Task<string> Install(Balancer balancer, List<ServerStatus> servers)
     {

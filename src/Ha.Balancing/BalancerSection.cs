@@ -1,5 +1,6 @@
 using System.Net;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
@@ -93,7 +94,7 @@ internal static class BalancerSection
             {
                 diagnostics.Warning(
                     "HA2218", BalancerReader.PlaceOf(holder.Origin),
-                    $"'{holder.Id}' has resource-stickiness = {score}, so it stays on a node where its balancer has stopped or has no servers",
+                    $"'{holder.Id}' has resource-stickiness = {score}, so it stays on a node where its balancer has stopped",
                     $"set meta.resource-stickiness of '{holder.Id}' to less than {s_addressScore}");
             }
         }

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Checks;
 using Ha.Resources.Checks;
 
 namespace Ha.Balancing;
@@ -11,6 +12,6 @@ internal static class CheckScripts
         .Select(check => ScriptProblems.Of(check!.User, check.Command)).OfType<string>().Distinct();
 
     /// <summary>Returns why this host cannot start a check's script; null if it can, or there is none.</summary>
-    public static string? WhyCannotRun(ServerCheck check) =>
+    public static string? WhyCannotRun(ServiceCheck check) =>
         check.Command.IsEmpty ? null : ScriptProblems.WhyCannotRun(check.User, check.Command);
 }

@@ -4,8 +4,8 @@ using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Balancing;
 
-/// <summary>Connects a running balancer to the cluster: it follows the committed state, and publishes its report and
-/// readiness in node attributes.</summary>
+/// <summary>Connects a running balancer to the cluster: it follows the committed state, and publishes its report in
+/// a node attribute.</summary>
 internal sealed class ClusterBalancer : IAsyncDisposable
 {
     // Limits the log entries that a flapping server causes.
@@ -41,15 +41,8 @@ internal sealed class ClusterBalancer : IAsyncDisposable
     // Every node copies this attribute, and a stop leaves it, so it outlasts a failover and a restart.
     private string RepliesAttribute => $"#replying-{_id}";
 
-    /// <summary>Publishes the readiness now, so that a failback follows the balancer's start without a gap in which the
-    /// cluster seems settled.</summary>
-    public Task PublishReadiness() =>
-        AwaitBriefly(Set(DirectorReadiness.AttributeOf(_id), Runner.Readiness, CancellationToken.None));
-
-    /// <summary>Removes the attributes after a stop. Readers ignore those of a stopped balancer anyway.</summary>
-    public Task Withdraw() => AwaitBriefly(Task.WhenAll(
-        Set(BalancerReport.AttributeOf(_id), null, CancellationToken.None),
-        Set(DirectorReadiness.AttributeOf(_id), null, CancellationToken.None)));
+    /// <summary>Removes the report after a stop. Readers ignore that of a stopped balancer anyway.</summary>
+    public Task Withdraw() => AwaitBriefly(Set(BalancerReport.AttributeOf(_id), null, CancellationToken.None));
 
     public async ValueTask DisposeAsync()
     {
@@ -85,7 +78,7 @@ internal sealed class ClusterBalancer : IAsyncDisposable
             await _updates.Reader.ReadAsync(_end.Token);
             var isReported = await Set(BalancerReport.AttributeOf(_id), Runner.Report?.ToText(), _end.Token);
             isReported |= await Set(RepliesAttribute, Runner.ReplyingService, _end.Token);
-            if (await Set(DirectorReadiness.AttributeOf(_id), Runner.Readiness, _end.Token) || isReported)
+            if (isReported)
             {
                 await Task.Delay(s_publishPause, _context.Time, _end.Token);
             }

@@ -1,4 +1,5 @@
 using System.Net;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Checks;

@@ -1,3 +1,5 @@
+using Ha.InformationBase.Checks;
+
 namespace Ha.Balancing;
 
 /// <summary>Keeps a server's previous check while the script of its new check cannot run on this host. A typo, or a
@@ -9,7 +11,7 @@ internal static class DeferredChecks
     /// <param name="previous">The last result.</param>
     /// <param name="whyCannotRun">Returns why a check's script cannot run; null if it can, or there is none.</param>
     public static (List<ServerStatus> Servers, string Problem) Apply(
-        IEnumerable<ServerStatus> configured, List<ServerStatus> previous, Func<ServerCheck, string?> whyCannotRun)
+        IEnumerable<ServerStatus> configured, List<ServerStatus> previous, Func<ServiceCheck, string?> whyCannotRun)
     {
         var (servers, problem) = (configured.ToList(), "");
         var known = previous.ToLookup(one => one.Server.Target, one => one.Server);

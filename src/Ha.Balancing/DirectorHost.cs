@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Resources.Linux.Rtnetlink;
 
@@ -37,22 +36,6 @@ internal static class DirectorHost
                     && NetlinkMessage.Find(message[RouteBytes..], ViaAttribute).IsEmpty ? ServerRoute.OnLink
                 : ServerRoute.Gateway);
         return socket.OpenError == 0 ? route : null;
-    }
-
-    /// <summary>Returns the source address of this host's connections to a target; null without a route.</summary>
-    public static IPAddress? SourceFor(IPEndPoint target)
-    {
-        try
-        {
-            // Connecting a UDP socket sends nothing.
-            using var socket = new Socket(target.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-            socket.Connect(target);
-            return (socket.LocalEndPoint as IPEndPoint)?.Address;
-        }
-        catch (SocketException)
-        {
-            return null;
-        }
     }
 
     /// <summary>Returns how this host has an address.</summary>

@@ -1,4 +1,7 @@
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Readiness;
 using Ha.Resources.Checks;
+using Ha.Resources.Readiness;
 
 namespace Ha.Balancing;
 
@@ -70,8 +73,20 @@ internal sealed record ServerHealth(bool IsGood, int InARow, int Silent, string 
 /// <summary>Decides which servers get new connections, and which keep their existing ones.</summary>
 internal static class ServerRules
 {
+    /// <summary>The readiness of a balancer that has not checked its servers.</summary>
+    public static Observation NotRunning { get; } =
+        new(ResourceReadiness.Unknown("the balancer does not run there")) { Interval = Observation.ShortInterval };
+
+    /// <summary>Returns whether a director with these servers could serve clients.</summary>
+    public static Observation ReadinessOf(List<ServerStatus> servers) => NotRunning with
+    {
+        Readiness = servers.Exists(one => one.State == ServerState.In) ? ResourceReadiness.Ready
+            : ResourceReadiness.NotReady("the balancer has no backend server in service") with { MustLeave = true },
+        Spread = servers.Max(one => one.Server.Check?.Interval + one.Server.Check?.Timeout) ?? TimeSpan.Zero,
+    };
+
     /// <summary>Returns the health after one more result. The first result takes effect at once.</summary>
-    public static ServerHealth Update(ServerCheck check, ServerHealth? before, ProbeResult result)
+    public static ServerHealth Update(ServiceCheck check, ServerHealth? before, ProbeResult result)
     {
         if (result.IsNotRun && before is { IsGood: true })
         {
@@ -93,7 +108,7 @@ internal static class ServerRules
             ? $"backend servers stay in service even if they fail, until their health check can run again: {reason}" : "";
 
     /// <summary>Returns the pause before a server's next check.</summary>
-    public static TimeSpan PauseAfter(ServerCheck check, ServerHealth health) =>
+    public static TimeSpan PauseAfter(ServiceCheck check, ServerHealth health) =>
         health is { IsGood: true, InARow: > 0 } ? check.RetryInterval ?? check.Interval : check.Interval;
 
     /// <summary>Takes out a server that has weight 0 or that an administrator has drained.</summary>
@@ -133,12 +148,12 @@ internal static class ServerRules
 
     /// <summary>True if a result makes the server unreachable unless its host answers a ping. A server whose accept
     /// queue is full ignores checks, but its open connections must not be reset.</summary>
-    public static bool NeedsPing(ServerCheck check, ServerHealth? before, ServerHealth after) =>
+    public static bool NeedsPing(ServiceCheck check, ServerHealth? before, ServerHealth after) =>
         after.Silent >= SilentRuns(check) && after.Silent != before?.Silent;
 
     // The number of unanswered checks after which a server is unreachable. An overloaded server drops new connections
     // but serves the open ones, so those are reset only after 10 s.
-    private static int SilentRuns(ServerCheck check)
+    private static int SilentRuns(ServiceCheck check)
     {
         var retries = (check.Fall - 1) * (check.Timeout + (check.RetryInterval ?? check.Interval));
         var remaining = (TimeSpan.FromSeconds(10) - retries - check.Timeout) / (check.Timeout + check.Interval);

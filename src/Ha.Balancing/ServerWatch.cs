@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Net;
+using Ha.InformationBase.Checks;
 using Ha.Resources.Checks;
 
 namespace Ha.Balancing;
@@ -21,7 +21,7 @@ internal sealed class ServerWatch : IAsyncDisposable
     /// <param name="server">A server with an address and a check.</param>
     /// <param name="health">The outcome of the server's previous check, if that was replaced; otherwise null.</param>
     /// <param name="wasIn">True if a previous process had the server in. One failure then counts only toward
-    /// <see cref="ServerCheck.Fall"/>.</param>
+    /// <see cref="ServiceCheck.Fall"/>.</param>
     /// <param name="time">The clock.</param>
     /// <param name="changed">Called when <see cref="Health"/> has changed.</param>
     /// <param name="isOutage">Returns true while the balancer has no server in service.</param>
@@ -67,16 +67,10 @@ internal sealed class ServerWatch : IAsyncDisposable
         await NetworkProbe.AnswersPing(Server.Target!.Address, timeout, _end.Token) || (!silent.Equals(Server.Target)
             && !(await NetworkProbe.Run(Server.Target, null, timeout, _end.Token)).IsUnreachable);
 
-    private async Task Repeat(string balancer, ServerCheck check, TimeProvider time, Action changed)
+    private async Task Repeat(string balancer, ServiceCheck check, TimeProvider time, Action changed)
     {
         var target = new IPEndPoint(check.Address ?? Server.Target!.Address, check.Port ?? Server.Target!.Port);
-        var environment = new Dictionary<string, string>(NotifyEnvironment.Minimal, StringComparer.Ordinal)
-        {
-            ["HA_BALANCER"] = balancer,
-            ["HA_SERVER"] = Server.Name,
-            ["HA_SERVER_ADDRESS"] = target.Address.ToString(),
-            ["HA_SERVER_PORT"] = target.Port.ToString(CultureInfo.InvariantCulture),
-        };
+        KeyValuePair<string, string>[] variables = [new("HA_BALANCER", balancer), new("HA_SERVER", Server.Name)];
         void Publish(ServerHealth health)
         {
             var isChanged = health != _health;
@@ -92,9 +86,7 @@ internal sealed class ServerWatch : IAsyncDisposable
         {
             while (true)
             {
-                var result = check.Command.IsEmpty
-                    ? await NetworkProbe.Run(target, check.Http, check.Timeout, _end.Token)
-                    : await ScriptProbe.Run(check.Command, check.User, environment, check.Timeout, _end.Token);
+                var result = await CheckProbe.Run(check, target, variables, _end.Token);
                 _end.Token.ThrowIfCancellationRequested();
                 var before = _health;
                 var health = ServerRules.Update(check, before ?? _inherited, result);

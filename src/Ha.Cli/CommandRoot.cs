@@ -76,6 +76,7 @@ internal sealed class CommandRoot : RootCommand
             Json = json,
             Quiet = parsed.GetValue(s_quiet),
             Verbose = parsed.GetValue(s_verbose),
+            MayReadLogs = parsed.InvocationConfiguration is not InProcessInvocation { MayReadLogs: false },
             Color = parsed.InvocationConfiguration is InProcessInvocation answered
                 ? answered.MayColor && !json && !parsed.GetValue(s_noColor)
                 : MayColor(

@@ -22,6 +22,10 @@ internal class InProcessInvocation(bool mayColor) : InvocationConfiguration
     /// <summary>True if the client's terminal supports color.</summary>
     public bool MayColor => mayColor;
 
+    /// <summary>True if the client's role may read logs. The command itself connects with the daemon's
+    /// rights.</summary>
+    public bool MayReadLogs { get; init; }
+
     /// <summary>True if the daemon may run this command line in its own process, for any user with at least the viewer
     /// role. This covers the read-only commands and shell completion requests.</summary>
     public static bool CanRunInProcess(string[] words) => words switch

@@ -31,6 +31,9 @@ internal sealed record Invocation
     /// <summary>True to print internal details as well.</summary>
     public bool Verbose { get; init; }
 
+    /// <summary>False if the daemon runs the command for a user who may not read logs.</summary>
+    public bool MayReadLogs { get; init; }
+
     /// <summary>True if colored output is allowed.</summary>
     public required bool Color { get; init; }
 

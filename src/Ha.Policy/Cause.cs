@@ -224,8 +224,8 @@ public static class Cause
     /// <summary>The resource's location depends on a node attribute that other nodes are about to set.</summary>
     public const string WaitsForAttribute = "waits-for-attribute";
 
-    /// <summary>A routed address cannot start until its node has a BGP session.</summary>
-    public const string WaitsForBgp = "waits-for-bgp";
+    /// <summary>The node reports that it could not run the resource, or one that must run with it.</summary>
+    public const string NotReady = "not-ready";
 
     /// <summary>This version does not support the feature.</summary>
     public const string NotSupported = "not-supported-yet";

@@ -110,6 +110,9 @@ public sealed record ResourcePlan
     /// <see cref="Role"/>.</summary>
     public string NextRole { get; init; } = "";
 
+    /// <summary>The node and Unix time of the next start, if failures have banned the resource everywhere.</summary>
+    public (string Node, long At)? NextAttempt { get; init; }
+
     /// <summary>The operation in progress; null if there is none.</summary>
     public OperationInFlight? InFlight { get; init; }
 

@@ -27,9 +27,10 @@ public static class PolicyEngine
     public static Plan Plan(Cib cib, long now, bool withReasons = true)
     {
         var streaks = FailureStreaks.Of(cib);
-        var run = FlappingMoves.Schedule(
-            LiveInput.Of(cib, now), streaks, now,
-            input => Scheduler.Run(input, now, withReasons: withReasons, isLive: true));
+        PolicyRun Schedule(Cib input) => Scheduler.Run(input, now, withReasons: withReasons, isLive: true);
+        PolicyRun AvoidFlapping(Cib input) => FlappingMoves.Schedule(input, streaks, now, Schedule);
+        PolicyRun AvoidUnready(Cib input) => ReadinessPlacement.Schedule(cib, input, AvoidFlapping);
+        var run = BannedRetries.Schedule(cib, LiveInput.Of(cib, now), streaks, now, AvoidUnready);
         var holds = new LiveHolds(run, cib.Status, streaks);
         var graph = LiveGraph.Of(run, cib.Status, run.Nodes.Count == 0 ? [] : GraphSelection.Select(run), holds);
         return new Plan

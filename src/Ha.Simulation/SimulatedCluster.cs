@@ -250,6 +250,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
         };
+        ports = AdjustPorts?.Invoke(host, ports) ?? ports;
         host.Node = running.System.ActorOf(Props.Create(() => new NodeActor(ports)), name);
         Pager?.Connect(host, incarnation);
         Procedures?.Connect(host, incarnation);

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Ha.Actors;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
 using Ha.Actors.Replication;
@@ -13,6 +14,9 @@ public sealed partial class SimulatedCluster
 {
     /// <summary>The value of every secret in a simulated configuration. It must never appear in a log.</summary>
     public const string SecretMarker = "tH1s-1s-a-s3cret";
+
+    /// <summary>Replaces some of the ports of each new daemon; null to keep them.</summary>
+    internal Func<SimulatedHost, NodePorts, NodePorts>? AdjustPorts { get; set; }
 
     // Simulates a power switch: the host goes off immediately, and a reboot powers it on again after the boot time.
     private void Cut(string by, FenceRequest request)

@@ -1,5 +1,6 @@
 using Ha.Simulation.Faults;
 using Ha.Simulation.Invariants;
+using Ha.Simulation.Services;
 
 namespace Ha.Simulation.Tests;
 
@@ -21,6 +22,7 @@ public sealed class InvariantCoverageTests
         }
 
         Run(0, 60, seed => new AvailabilityRun(seed).Run().Cluster, "S40", "R1", "R2", "L13");
+        Run(0, 40, seed => new ClientRun(seed).Run().Cluster, "S60", "S61", "S62", "R3", "L20", "L21");
         Run(0, 20, seed => new MembershipRun(seed).Run().Cluster, "M1", "M2", "M3");
         Run(0, 20, seed => new SeedRun(seed, null, Scenario.WithRouters).Run().Cluster, "S25");
         Run(FaultSchedule.FirstBriefSeed, 20, seed =>

@@ -34,6 +34,8 @@ internal sealed class ProcedureScene : IDisposable
         Scene.Apply("""
             fencing.power.agent = fence_lab
             resources { web.agent = "ocf:lab:a", db.agent = "ha:mariadb" }
+            resources.api.agent = "ocf:lab:b"
+            clones.apis.of = api
             clones.dbs { of = db, meta.promotable = true }
             constraints.location.home { rsc = web, node = n3, score = 100 }
             """);

@@ -12,7 +12,7 @@ namespace Ha.Simulation.Tests;
 public sealed class ProcedureTests
 {
     private const string Stop = "cluster-stop", Leave = "cluster-leave/n3", Patch = "node-patch/n3";
-    private const string Restart = "db-restart/db", Reclone = "db-reclone/db/n3";
+    private const string Restart = "db-restart/db", Reclone = "db-reclone/db/n3", Roll = "rolling-restart/apis";
 
     private static readonly Dictionary<string, string> s_phases = new()
     {
@@ -21,6 +21,7 @@ public sealed class ProcedureTests
         [Patch] = "queued drain update probe check-reboot reboot return",
         [Restart] = "prepare restart switchover",
         [Reclone] = "prepare copy catch-up",
+        [Roll] = "prepare stop verify",
     };
 
     public static IEnumerable<object[]> Interruptions =>
@@ -111,6 +112,31 @@ public sealed class ProcedureTests
         world.Scene.Commit(new CibChange.RequestMove("dbs", target, "", world.Scene.Now));
         world.Scene.Until(() => world.Find(Restart) is { State: "failed", Code: ExitCode.NotAchieved });
         world.Scene.Stays(() => world.Served.Count == served, seconds: 20);
+    }
+
+    [Fact]
+    public void A_rolling_restart_stops_one_instance_at_a_time()
+    {
+        using var world = Started(Roll);
+        HashSet<string> seen = [];
+        world.Scene.Until(
+            () => !seen.Add(string.Concat(world.Cluster.World.WhereIs("api"))) && world.Find(Roll)?.State == "done");
+        Assert.Equal(["n1n2", "n1n2n3", "n1n3", "n2n3"], seen.Order());
+    }
+
+    [Theory, InlineData(Roll, "api", "verify"), InlineData(Patch, "web", "drain")]
+    public void A_failure_soon_after_a_start_halts_the_procedure(string key, string resource, string phase)
+    {
+        using var world = Started(key);
+        world.Scene.Until(() => world.Find(key)?.Phase == phase);
+        world.Scene.Stays(() => world.Find(key)!.Phase == phase, seconds: 8);
+        var host = world.Cluster[world.Cluster.World.WhereIs(resource)[0]];
+        host.Truth.Running.Remove(resource);
+        host.Node!.Tell(new Actors.Execution.ExecutorMessage.MonitorNow(resource), null);
+        world.Scene.Until(() => world.Find(key)!.State == "failed");
+        Assert.Equal(phase, world.Find(key)!.Phase);
+        Assert.Contains($"{resource} failed on {host.Name}", world.Find(key)!.Error, StringComparison.Ordinal);
+        world.Scene.Until(() => world.Scene.Where("web") == "n3" && world.Cluster.World.CountOf("api") == 3);
     }
 
     [Fact]

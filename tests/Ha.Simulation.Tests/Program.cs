@@ -55,6 +55,12 @@ internal static class Program
                 storageLines is [var n] ? int.Parse(n, null) : 0);
         }
 
+        if (arguments is ["clients", var clientSeed, var clientCount, var clientLines])
+        {
+            return ClientSeedTests.Print(
+                int.Parse(clientSeed, null), int.Parse(clientCount, null), int.Parse(clientLines, null));
+        }
+
         if (arguments is ["watchdogs", var dog, var dogs])
         {
             return WatchdogSeedTests.Print(int.Parse(dog, null), int.Parse(dogs, null));

@@ -34,6 +34,7 @@ public static class CoordinatorRules
     public static IEnumerable<CibChange> CompletedRequests(
         Func<Plan> plan, Cib cib, long now, RunningTransition running) =>
         RestartRequests.Of(cib.Configuration).Any() ? RestartRules.Completed(plan(), cib, now)
+        : MoveRules.Returns(cib, now).ToList() is [_, ..] returns ? returns
         : cib.Status.Moves.IsEmpty || running.HasActionsToBegin ? [] : EndedMoves(plan(), cib, now);
 
     /// <summary>Returns the changes that end finished moves: the resource has arrived and will stay without the move,
@@ -58,6 +59,7 @@ public static class CoordinatorRules
                 HasArrived(move, resource, isByRole ? resource.PromotedOn : resource.ActiveOn));
             var isHeld = arrived && isByRole && now < move.At + ScoresGraceSeconds && !StaysPromotedWithoutMove(
                 cib, move, parts, now);
+            isHeld |= arrived && MoveRules.IsBeingVerified(plan, cib, move, now);
             if (!isHeld && (arrived || isQuiet || HasFailedSince(cib, parts, move.At)))
             {
                 yield return new CibChange.EndMove(move.ResourceId, arrived ? "it has moved" : "it cannot move");
@@ -67,7 +69,8 @@ public static class CoordinatorRules
 
     /// <summary>Returns the future times at which the grace periods of moves expire.</summary>
     public static IEnumerable<long?> MoveDeadlines(Cib cib, long now) => cib.Status.Moves
-        .Select(move => move.At + ScoresGraceSeconds).Where(at => at > now).Select(at => (long?)at);
+        .SelectMany(move => new[] { move.At + ScoresGraceSeconds, MoveRules.Deadline(cib, move) })
+        .Where(at => at > now);
 
     /// <summary>Returns true if the promoted role would stay where it is after the move has ended.</summary>
     private static bool StaysPromotedWithoutMove(Cib cib, MoveRequest move, HashSet<string> parts, long now) =>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Ha.Actors.Checks;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Apply;
@@ -113,6 +114,15 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
             case ExecutorMessage.Ended ended:
                 Finish(ended.OperationId, ended.Result);
+                break;
+            case UnconfirmedResult:
+                Context.Parent.Tell(message);
+                break;
+            case ExecutorMessage.StopSecondCopy copy:
+                StopSecondCopy(copy.Primitive);
+                break;
+            case ExecutorMessage.SecondCopyStopped copy:
+                OnSecondCopyStopped(copy.ResourceId);
                 break;
             case ExecutorMessage.Due due:
                 EnqueueRecurring(due.Key);
@@ -338,7 +348,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void RunNext(string resourceId)
     {
         // One operation per resource at a time. Outside an active epoch, only stop, demote and monitor may begin.
-        if (_running.Values.Any(running => running.ResourceId == resourceId)
+        if (_running.Values.Any(running => running.ResourceId == resourceId) || _stoppingCopies.Contains(resourceId)
             || !_queued.TryGetValue(resourceId, out var queue) || !queue.TryPeek(out var next)
             || (!next.IsHarmless && _view is not { IsActive: true }))
         {
@@ -369,9 +379,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             Expected = ResultRules.Expected(intent.Entry),
         };
         var isRefused = !next.IsHarmless && Witnesses.Contains(_view!.Cib.Configuration, _self);
+        var hasCheck = _ports.Probes is not null && CheckRules.AppliesTo(request, _view!.Cib.Configuration);
         Context.Run(
             () => isRefused ? Task.FromResult(ResultRules.OnWitness) : RunAgent(request),
-            result => new ExecutorMessage.Ended(intent.Id, result),
+            result => hasCheck && CheckRules.IsRunning(result)
+                ? new UnconfirmedResult(intent.Id, request, result) : new ExecutorMessage.Ended(intent.Id, result),
             fault => new ExecutorMessage.Ended(
                 intent.Id, new AgentResult(OperationStatus.Error, 1, fault.Message, TimeSpan.Zero)));
     }

@@ -29,6 +29,10 @@ public abstract record ExecutorMessage
 
     internal sealed record Ended(string OperationId, AgentResult Result) : ExecutorMessage;
 
+    internal sealed record StopSecondCopy(Primitive Primitive) : ExecutorMessage;
+
+    internal sealed record SecondCopyStopped(string ResourceId) : ExecutorMessage;
+
     internal sealed record Due(string Key) : ExecutorMessage;
 
     internal sealed record Tick : ExecutorMessage;

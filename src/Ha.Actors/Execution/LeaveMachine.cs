@@ -119,7 +119,7 @@ public static class LeaveMachine
 
         if (request.KeepsResources)
         {
-            return isFencing || IsHandingOver(inputs) || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace)
+            return isFencing || IsHandingOver(inputs) || DelaysRestart(request, inputs)
                 ? new LeaveStep.Wait()
                 : new LeaveStep.End(IsClean: true, "")
                 {
@@ -215,6 +215,17 @@ public static class LeaveMachine
     // A node that cannot write cannot announce its restart. It is fenced unless its peers learn that its stops ended.
     private static bool IsHandingOver(LeaveInputs inputs) => inputs.LocalCib is not null
         && inputs.View.Unwritable.Contains(inputs.View.Self) && inputs.Now - inputs.BusyAt < s_restartGrace;
+
+    private static bool DelaysRestart(LeaveRequest request, LeaveInputs inputs) =>
+        IsMigrating(request, inputs) || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace);
+
+    // A new daemon would not know of a live migration from this node, and would skip its remaining steps.
+    private static bool IsMigrating(LeaveRequest request, LeaveInputs inputs) => inputs.View.IsActive
+        && inputs.Now - Latest(request.At, inputs.BusyAt) < s_restartGrace
+        && (inputs.View.Cib.Status.Find(inputs.View.Self)?.History ?? []).Any(history => history.Entries
+            .Where(entry => entry.Interval == TimeSpan.Zero)
+            .MaxBy(entry => (entry.Status == OperationStatus.Pending, entry.CallId))
+            is { Operation: OperationName.MigrateTo });
 
     private static bool AwaitsFirstProbes(LeaveInputs inputs)
     {

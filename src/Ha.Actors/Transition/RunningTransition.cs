@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -84,7 +85,7 @@ public sealed record RunningTransition
 
             // Agents store their own data in cluster properties. CanContinue compares the options that matter.
             CibChange.SetProperty or CibChange.CheckDigest
-                or CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute } => next,
+                or CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute or RemoteChecks.Attribute } => next,
             _ when Expected.Contains(change) => next with { Expected = Expected.Remove(change) },
             _ => next.Abort(),
         };

@@ -3,7 +3,6 @@ using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Resources.Agents.Vip.Bgp;
 
 namespace Ha.Api.Health;
 
@@ -20,20 +19,19 @@ internal static class BalancerConditions
         from balancer in BalancerReport.Configured(input.Cib.Configuration)
         let reports = BalancerView.ReportsOf(input.Cib, balancer.Id)
         where input.View.IsActive && reports.Count > 0
-        from condition in Reported(input.Cib, reports).Concat(input.IsSettled ? OfAddress(input.Cib, reports) : [])
+        from condition in Reported(reports).Concat(input.IsSettled ? OfAddress(input.Cib, reports) : [])
         select condition with { Next = $"ha why {balancer.Id}" };
 
     public static Condition Problem(BalancerReport report) =>
         Degraded.Of(report.Id, $"Balancer {report.Id} on {report.Node}: {report.Problem}.") with { Part = report.Node };
 
-    // A server that only a backup director cannot reach matters too, because it would be out after a failover. A
-    // problem with forwarding shows only on the director that has traffic, so it is no reason to suggest a move.
-    private static IEnumerable<Condition> Reported(Cib cib, List<BalancerReport> reports) =>
+    // A server that only a backup director cannot reach matters too, because it would be out after a failover.
+    private static IEnumerable<Condition> Reported(List<BalancerReport> reports) =>
     [
         .. reports.Where(report => report.Active && report.HasNoServer()).Select(report => NoServer.Of(
             report.Id,
-            $"Balancer {report.Id} on {report.Node} has no backend server in service, and cannot serve new connections to {report.Listen}."
-                + (report.Problem.Length == 0 ? MoveAdvice(cib, report, reports) : "")) with { Part = report.Node }),
+            $"Balancer {report.Id} on {report.Node} has no backend server in service, and cannot serve new connections to {report.Listen}.")
+            with { Part = report.Node }),
         .. reports.Where(report => report.Problem.Length > 0).Select(Problem),
         .. from report in reports
            from server in report.Servers
@@ -101,17 +99,4 @@ internal static class BalancerConditions
             report.Id,
             $"{node} has the listen address ({report.Listen}) of balancer {report.Id}, but does not run the balancer, so the clients that reach {node} are not forwarded. "
             + $"Let the balancer run there, or keep {AddressOf(cib, report)} off that node.") with { Part = node });
-
-    private static string MoveAdvice(Cib cib, BalancerReport director, List<BalancerReport> reports) =>
-        reports.Find(other => !other.Active && !other.HasNoServer() && other.Problem.Length == 0
-            && RoutedAddressRules.HasNoKnownFault(cib, other.Node) && !BreaksAnother(cib, director, other.Node))
-            is { } better
-            ? $" The balancer on {better.Node} has servers in service. Repair {director.Node}, or move the virtual IP with 'ha move {AddressOf(cib, director)} --to {better.Node}'." : "";
-
-    // True if another balancer on the director's address works there, but not on the node.
-    private static bool BreaksAnother(Cib cib, BalancerReport director, string node) =>
-        BalancerReport.Configured(cib.Configuration)
-            .Select(one => BalancerView.ReportsOf(cib, one.Id).FindAll(report => !report.HasNoServer()))
-            .Any(working => !working.Exists(report => report.Node == node) && working.Exists(
-                report => report.Node == director.Node && AddressOf(cib, report) == AddressOf(cib, director)));
 }

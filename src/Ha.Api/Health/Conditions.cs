@@ -14,10 +14,14 @@ namespace Ha.Api.Health;
 /// <param name="Local">What this node has observed outside the log.</param>
 internal sealed record HealthInput(ReplicaView View, Plan Plan, long Now, LocalFacts Local)
 {
+    private readonly Lazy<ValueMap<FailoverTargets>> _targets = new(() => FailoverTargets.Of(View.Cib, Plan));
+
     /// <summary>The plan, with what this node knows about the nodes that are not online.</summary>
     public Plan Plan { get; } = NodeExplanations.AddTo(View, Plan, Local.Events);
 
     public Cib Cib => View.Cib;
+
+    public ValueMap<FailoverTargets> Targets => _targets.Value;
 
     /// <summary>True if the cluster has no action left to run.</summary>
     public bool IsSettled => View.IsActive && SettledRules.HasNothingToStart(View, Plan, Local.IsLogQuiet)
@@ -33,7 +37,7 @@ internal static class Conditions
     [
         FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, BalancerConditions.Of,
-        AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
+        ServiceConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>

@@ -5,7 +5,7 @@ using Ha.Policy.Live;
 
 namespace Ha.Api.Health;
 
-/// <summary>Resources that do not run as configured, or could not fail over.</summary>
+/// <summary>Resources that do not run as configured.</summary>
 internal static class ResourceConditions
 {
     public static readonly ConditionKind Down = new("resource-down", Severity.Critical);
@@ -14,7 +14,6 @@ internal static class ResourceConditions
     public static readonly ConditionKind NotStopped = new("resource-not-stopped", Severity.Warning);
     public static readonly ConditionKind Unstable = new("resource-unstable", Severity.Warning);
     public static readonly ConditionKind FailureIgnored = new("failure-ignored", Severity.Warning);
-    public static readonly ConditionKind NoSpareNode = new("no-spare-node", Severity.Warning);
     public static readonly ConditionKind AgentWarning = new("agent-warning", Severity.Warning);
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
@@ -55,9 +54,17 @@ internal static class ResourceConditions
             var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
             var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
             state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
+            reason = planned.NextAttempt is var (node, at) ? RetryText(input, id, node, at) : reason;
             yield return (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}")
                 .CausedBy(causes.Value.Of(planned));
         }
+    }
+
+    private static string RetryText(HealthInput input, string id, string node, long at)
+    {
+        var failure = ActivityChecks.LastFailure(input.Cib.Status.Find(node)?.HistoryOf(id));
+        var cause = failure?.ExitReason is [_, ..] reason ? reason : $"its {failure?.Operation} operation failed";
+        return $"{cause}. The next attempt is on {node} in {Math.Max(0, at - input.Now)} s. To retry now, run 'ha cleanup {id}'";
     }
 
     private static bool HasProblem(ResourcePlan resource) => resource.IsWanted && resource.Code switch
@@ -103,11 +110,6 @@ internal static class ResourceConditions
            select FailureIgnored.Of(
                id, $"The monitor of {id} fails on {failed.Node}, but the cluster is configured to ignore the failure.",
                $"ha restart {id}  (run this to recover {id})") with { Part = failed.Node },
-        .. from banned in HealthRules.WithoutSpareNode(cib, plan)
-           select NoSpareNode.Of(
-               banned.Resource,
-               $"{banned.Resource} cannot fail over, because earlier failures have banned it from every other online node ({banned.Nodes}). Correct the cause, then clear the failure.",
-               $"ha cleanup {banned.Resource}"),
         .. from failed in FailureStreaks.RecentlyRestarted(cib, now).Distinct()
            join resource in plan.Resources on failed.Resource equals resource.Id
            where resource.ActiveOn.Contains(failed.Node)

@@ -2,6 +2,7 @@ using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using static Ha.Api.Procedures.ProcedureDecision;
 
@@ -136,7 +137,7 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
         { State: ProcedureStates.Done } => $"{procedure.Node} has been patched, and the cluster is healthy.",
         { Phase: Queued } when procedure.Words(WaitsFor) is [var other] => $"Waiting until {other} has finished.",
         { Phase: Queued } => $"Checking that the cluster can spare {procedure.Node}.",
-        { Phase: Drain } => $"Draining {procedure.Node}.",
+        { Phase: Drain } => $"Draining {procedure.Node}, and waiting until its services have stayed healthy elsewhere.",
         { Phase: Update or Probe or CheckReboot } => $"Updating {procedure.Node}.",
         { Phase: Reboot } => $"Rebooting {procedure.Node}.",
         _ => $"Waiting until {procedure.Node} is out of standby and the cluster is healthy.",
@@ -187,13 +188,25 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
         }
 
         return PatchRules.WhyNotReady(StatusOn(input, procedure.Node), isRetry: PatchLock.Of(input.Cib) is not null)
-            ?? PatchRules.WhyNeeded(input.Cib, procedure.Node, procedure.Value(Reboots).Length > 0, input.Now);
+            ?? PatchRules.WhyNeeded(input.Cib, procedure.Node, procedure.Value(Reboots).Length > 0, input.Now)
+            ?? PatchRules.WhyLastGoodNode(input, procedure.Node);
     }
 
     private static ProcedureStep? AwaitDrain(HealthInput input, Procedure procedure, PatchLock held)
     {
         var (node, status) = (procedure.Node, StatusOn(input, procedure.Node));
-        if (!input.IsSettled || !Present(input.Cib).Contains(node))
+        var services = HealthyTime.ServicesOf(input.Cib).ToList();
+        var failure =
+            HealthyTime.FailureSince(input.Cib, services.Where(one => one.Agent?.Class != "ha"), procedure.ChangedAt)
+            ?? ServiceConditions.Unreached(input.Cib).FirstOrDefault()?.Text.TrimEnd('.');
+        if (failure is not null)
+        {
+            var text = $"after the drain, {failure}. Nothing was patched, and {node} was taken out of standby again";
+            return new(null, PatchRules.Drain(node, isOn: false), held.Fail(input.Cib, text));
+        }
+
+        if (!input.IsSettled || !Present(input.Cib).Contains(node)
+            || !HealthyTime.HasPassed(input.Cib, services, input.Now))
         {
             return null;
         }

@@ -23,12 +23,13 @@ internal static class PatchRules
     /// which causes warnings of its own.</param>
     public static string? WhyNotReady(StatusReply status, bool isRetry = false)
     {
+        static bool IsHarmless(ConditionReply one) => one.Accepted || one.Severity == Verdict.Info;
         var isOwnFailure = isRetry && status.State == "DEGRADED"
             && status.Nodes.All(node => node.State == "online" || node.Name == status.Node);
-        var isAccepted = status.Conditions is [_, ..] all && all.All(one => one.Accepted);
+        var isAccepted = status.Conditions is [_, ..] all && all.All(IsHarmless);
         if (status.State != "HEALTHY" && !isOwnFailure && !isAccepted)
         {
-            var keys = (status.Conditions ?? []).Where(one => !one.Accepted).Select(one => one.Cause ?? one.Key);
+            var keys = (status.Conditions ?? []).Where(one => !IsHarmless(one)).Select(one => one.Cause ?? one.Key);
             return $"the cluster is {status.State}{(keys.FirstOrDefault() is { } key ? $" ({key})" : "")}";
         }
 
@@ -51,6 +52,11 @@ internal static class PatchRules
             ? $"writes to {database} would be blocked while {node} is drained, as too few replicas would remain and the resource is set to wait for a replica (when_alone = wait)"
         : reboots && cib.Configuration.Nodes.Count > 1 && PreviewView.LosesQuorumWithout(cib, node)
             ? "the other nodes would lose quorum during the reboot" : null;
+
+    /// <summary>Returns why no other node is ready for a service of the node, or null.</summary>
+    public static string? WhyLastGoodNode(HealthInput input, string node) => input.Targets.Values
+        .Where(one => one is { Holders: [var only], Nodes: [] } && only == node)
+        .SelectMany(one => one.Obstacles).FirstOrDefault()?.Text;
 
     /// <summary>Returns why the drained node must not reboot now, or null. The administrator's command can take a long
     /// time, so the checks before the drain may be out of date.</summary>
@@ -96,7 +102,8 @@ internal static class PatchRules
             PatchPhase.Rebooting when held.Boot != boot =>
                 new(null, PatchLock.Replace(cib, held with { Phase = PatchPhase.Returning }, "has rebooted during 'ha node patch'")),
             PatchPhase.Returning when isDrained => new(null, Drain(held.Node, isOn: false)),
-            PatchPhase.Returning when WhyNotReady(StatusView.Of(input)) is null =>
+            PatchPhase.Returning when WhyNotReady(StatusView.Of(input)) is null
+                && HealthyTime.HasPassed(cib, HealthyTime.ServicesOf(cib), input.Now) =>
                 new(null, PatchLock.Replace(cib, null, "has been patched")) { AfterSeconds = HealthySeconds },
             _ => null,
         };

@@ -46,10 +46,10 @@ internal sealed record ProcedureDecision(Procedure? Procedure, string Text, int 
 /// <summary>The rules of one kind of procedure, as pure functions. <see cref="ProcedureRules"/> lists the
 /// kinds.</summary>
 /// <param name="name">The first word of the key. It is a stored format, like the names of the phases.</param>
-/// <param name="arguments">The other words of the key, each RESOURCE or NODE.</param>
+/// <param name="arguments">The other words of the key, each RESOURCE (a database), CLONE or NODE.</param>
 internal abstract class ProcedureKind(string name, params string[] arguments)
 {
-    public const string Resource = "RESOURCE", Node = "NODE";
+    public const string Resource = "RESOURCE", Clone = "CLONE", Node = "NODE";
 
     public string Name => name;
 

@@ -3,6 +3,8 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using static Ha.Api.Procedures.ProcedureDecision;
 
@@ -64,6 +66,14 @@ internal static class ProcedureRequestRules
             (given.GetValueOrDefault(ProcedureKind.Resource), given.GetValueOrDefault(ProcedureKind.Node));
         var database = resource is null ? null : DatabaseView.Find(input.Cib, resource);
         var isStart = request.Action == ProcedureRequest.Start;
+        if (given.GetValueOrDefault(ProcedureKind.Clone) is { } name)
+        {
+            var clone = ServiceSet.Of(input.Cib.Configuration, name)?.Tops[0] as Clone;
+            return isStart && clone is null
+                ? Refuse(NameLookup.UnknownResource(input.Cib, name) ?? $"{name} is not a clone, so it cannot be restarted one node at a time.", ExitCode.NoSuchObject)
+                : new(new Procedure(kind.Name, clone?.Id ?? name, "", ""), "");
+        }
+
         if (isStart && resource is not null && database is null)
         {
             return Refuse(DatabaseView.NotFound(input.Cib, resource), ExitCode.NoSuchObject);

@@ -23,7 +23,7 @@ internal static class ProcedureRules
     public static IReadOnlyList<ProcedureKind> Kinds { get; } =
     [
         ClusterStop.Stop, ClusterStop.Dissolve, ClusterLeave.Kind, NodePatch.Kind, DatabaseRestart.Kind,
-        DatabaseReclone.Kind,
+        DatabaseReclone.Kind, RollingRestart.Kind,
     ];
 
     /// <summary>Returns the rules for a name, or null for those of a later release.</summary>

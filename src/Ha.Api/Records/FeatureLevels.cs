@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.Api.Procedures;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
@@ -26,6 +27,9 @@ internal static class FeatureLevels
     /// <summary>The first level at which a daemon drives procedures. One such member suffices.</summary>
     public const int Procedures = 3;
 
+    /// <summary>The first level with checks and readiness.</summary>
+    public const int Checks = 3;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -49,6 +53,9 @@ internal static class FeatureLevels
             select primitive.Id)),
         new("'ha cluster stop'", 2, (_, before, after) =>
             ClusterStop.Running(after) is { State: ProcedureStates.Running } && ClusterStop.Running(before) is null),
+        new("checks of resources", Checks, Adds(configuration => CheckAttributes.Of(configuration).Keys)),
+        new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
+            .Where(one => one.Kind == RollingRestart.Kind.Name).Select(one => one.Id))),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
             configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];

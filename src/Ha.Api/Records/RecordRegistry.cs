@@ -2,7 +2,9 @@ using System.IO.Enumeration;
 using Ha.Actors.Membership;
 using Ha.Api.Procedures;
 using Ha.Databases;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.Policy.Live;
 using Ha.Resources.Agents.Vip.Bgp;
@@ -71,10 +73,12 @@ internal static class RecordRegistry
         .. Attributes("the scheduler", FormerOrders.Attribute),
         .. Attributes("the scheduler", DampenedValues.Prefix + "*", "last-failure-*#streak*").Select(kind => kind with { IsWritable = true }),
         .. Attributes("the scheduler", ShutdownLocks.Attribute).Select(kind => kind with { Lifetime = "until the node returns" }),
-        .. Attributes("a load balancer", DirectorReadiness.AttributeOf("*")),
+        .. Attributes("a load balancer", "#director-*"),
+        .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute),
+        .. Attributes("a procedure", RestartRequests.NodePrefix + "*"),
         .. Attributes(
             "a virtual IP", RoutedAddressRules.SessionAttribute, RoutedAddressRules.OutageAttribute,
-            RoutedAddressRules.UnexportedPrefix + "*"),
+            "#vip-unexported-*"),
         .. DatabaseNames.AgentTypes.SelectMany(OfDatabase),
     ];
 

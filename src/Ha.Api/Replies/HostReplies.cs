@@ -43,6 +43,8 @@ internal static class HostRequestKind
     public const string Stop = "stop";
     public const string Dissolve = "dissolve";
     public const string Report = "report";
+    public const string Logs = "logs";
+    public const string ReachAddresses = "reach-addresses";
     public const string Command = "command";
 }
 

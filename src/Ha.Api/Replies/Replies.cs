@@ -132,6 +132,16 @@ internal sealed record ResourceReply
     /// empty.</summary>
     public string Cause { get; init; } = "";
 
+    /// <summary>The nodes that could take it over; omitted for a fence device and a disabled resource.</summary>
+    public IReadOnlyList<string>? CanFailOverTo { get; init; }
+
+    /// <summary>The other nodes that should be able to run it, but are not ready or are banned by failures.</summary>
+    public IReadOnlyList<string>? NotReadyOn { get; init; }
+
+    /// <summary>The result of the other nodes' check: verified, unreachable, pending or not-verified. It is "none" for
+    /// a service of the init system without a check, and omitted for other resources without one.</summary>
+    public string? Check { get; init; }
+
     public IReadOnlyList<ResourceReply> Members { get; init; } = [];
 
     /// <summary>The CPU and memory usage on the responding host; present only if requested and known.</summary>
@@ -448,6 +458,7 @@ internal sealed record CompletionReply
 [JsonSerializable(typeof(SecretsReply))]
 [JsonSerializable(typeof(HostRequest))]
 [JsonSerializable(typeof(HostsReply))]
+[JsonSerializable(typeof(LogsReply))]
 [JsonSerializable(typeof(RestoreReply))]
 [JsonSerializable(typeof(MembershipReply))]
 [JsonSerializable(typeof(JoinTokensReply))]

@@ -13,7 +13,7 @@ internal static class FeasibilityView
     /// can, or if the change is not a move, a start, a restart, a drain, an undrain or a resume.</summary>
     public static string? WhyUnachievable(Cib cib, CibChange change, long now) =>
         WhyNotPlaced(cib, change, now) ?? WhySetByFile(cib, change) ?? WhyInterrupted(cib, change, now)
-        ?? WhyMigrationStalls(cib, change) ?? change switch
+        ?? WhyMigrationStalls(cib, change) ?? RiskyChanges.Why(cib, change, now) ?? change switch
         {
             CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change) ?? WhyStillManaged(cib, change),
             CibChange.RequestMove move =>

@@ -109,18 +109,6 @@ internal static class HealthRules
         plan.IsSettled && !StatusView.IsInMaintenance(cib)
             ? plan.Resources.Where(one => one is { IsWanted: false, ActiveOn.IsEmpty: false, InFlight: null }) : [];
 
-    /// <summary>Returns the resources that cannot fail over, because a failure has banned them from every other online
-    /// node.</summary>
-    public static IEnumerable<(string Resource, string Nodes)> WithoutSpareNode(Cib cib, Plan plan) =>
-        from bans in FailCounts.Of(cib).Where(one => one.Count == "INFINITY").GroupBy(one => one.Resource)
-        join resource in plan.Resources on bans.Key equals resource.Id
-        let others = plan.Nodes.Where(node => node.IsOnline).Select(node => node.Name)
-            .Except(resource.ActiveOn).ToList()
-        where resource is { IsCloned: false, ActiveOn.IsEmpty: false } && others.Count > 0
-            && others.TrueForAll(node => bans.Any(ban => ban.Node == node))
-            && !cib.Configuration.Resources.Any(one => one is Primitive { IsFencingDevice: true } && one.Id == bans.Key)
-        select (resource.Id, string.Join(", ", others));
-
     private static HistoryEntry? LastEntry(Cib cib, string resource, string node) => cib.Status.Find(node)?.History
         .Where(history => InstanceId.ResourceOf(history.ResourceId) == resource)
         .SelectMany(history => history.Entries)

@@ -1,7 +1,10 @@
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.Policy;
+using Ha.Resources.Agents.Vip.Bgp;
 
 namespace Ha.Api.Views;
 
@@ -83,8 +86,37 @@ internal static class OutcomeView
                select new FailedResourceReply(
                    resource.Id, resource.Code, setback ?? $"{resource.Id} {problem}{(reason.Length > 0 ? $" ({reason})" : "")}"),
             .. InterruptionView.Of(before, after),
+            .. Unserved(change, after),
         ];
     }
+
+    // The service has started, but its clients cannot reach it.
+    private static IEnumerable<FailedResourceReply> Unserved(CibChange change, Cib after)
+    {
+        if (change is not (CibChange.RequestMove or CibChange.SetMeta { Value: "Started" })
+            || ServiceSet.Of(after.Configuration, NamedResource(change)!) is not { IsClone: false } set)
+        {
+            return [];
+        }
+
+        var unadvertised =
+            from member in set.Members
+            from node in after.Status.Nodes
+            where RoutedAddressRules.IsUnadvertised(after, member.Id, node.Name)
+            select new FailedResourceReply(member.Id, Cause.NotReady, $"{node.Name} does not advertise {member.Id}");
+        return ServiceConditions.Unreached(after).Where(one => set.Needs.Concat(set.Followed).Contains(one.Subject))
+            .Select(one => new FailedResourceReply(one.Subject, Cause.NotReady, one.Text)).Concat(unadvertised);
+    }
+
+    // The resource was started on a node that then turned out not to be ready.
+    private static string? ReturnDuringMove(ResourcePlan resource, Cib before, Cib after) => (
+        from node in after.Status.Nodes
+        where !resource.ActiveOn.Contains(node.Name)
+            && node.HistoryOf(resource.Id) != before.Status.Find(node.Name)?.HistoryOf(resource.Id)
+        let obstacle = Obstacle.OfReadiness(after, node.Name, resource.Id)
+        where obstacle is not null
+        select $"{obstacle.Text}. The service is back on {CauseText.Join(resource.ActiveOn)} after an interruption. Repair {node.Name}, then repeat the move")
+        .FirstOrDefault();
 
     // After such a failure the resource is back on its old node, where the plan finds nothing wrong with it.
     private static string? FailureDuringMove(ResourcePlan resource, Cib before, Cib after)
@@ -93,7 +125,7 @@ internal static class OutcomeView
             .FirstOrDefault(one => one.Resource == resource.Id && !resource.ActiveOn.Contains(one.Node)).Node;
         if (node is null || resource.ActiveOn.IsEmpty)
         {
-            return null;
+            return resource.ActiveOn.IsEmpty ? null : ReturnDuringMove(resource, before, after);
         }
 
         var reason = after.Status.Find(node)?.HistoryOf(resource.Id)?.Entries

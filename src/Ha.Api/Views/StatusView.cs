@@ -5,6 +5,7 @@ using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Linux.Cgroups;
@@ -26,7 +27,7 @@ internal static class StatusView
         var cib = view.Cib;
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
         var resources = cib.Configuration.Resources
-            .Select(resource => ResourceOf(resource, plan, view, local, now)).ToList();
+            .Select(resource => WithFailover(ResourceOf(resource, plan, view, local, now), input)).ToList();
         var conditions = Conditions.Of(input);
         var nodes = NodesOf(view, plan, coordinator, local)
             .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view));
@@ -63,6 +64,37 @@ internal static class StatusView
             Token = TokenOf(view, local),
         };
     }
+
+    private static ResourceReply WithFailover(ResourceReply resource, HealthInput input)
+    {
+        if (!input.View.IsActive || input.Targets.GetValueOrDefault(resource.Id) is not { } targets)
+        {
+            return resource;
+        }
+
+        var check = CheckOf(input.Cib, targets.Set.Members.FirstOrDefault(one => one.Id == resource.Id));
+        var members = resource.Members.Select(member => WithFailover(member, input)).ToList();
+        return resource with
+        {
+            CanFailOverTo = targets.Nodes,
+            NotReadyOn = targets.Obstacles.Count > 0 ? targets.Obstacles.ConvertAll(one => one.Node) : null,
+            Check = check,
+            Down = resource.Down || check == RemoteChecks.Unreachable || members.Exists(member => member.Down),
+            Members = members,
+        };
+    }
+
+    // The monitor of an OCF or built-in agent may test the service itself. That of the init system never does.
+    private static string? CheckOf(Cib cib, Primitive? primitive) => primitive switch
+    {
+        null => null,
+        _ when ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault(primitive.Id) is { } endpoint =>
+            RemoteChecks.Of(cib, endpoint).State,
+        _ when CheckAttributes.Of(cib.Configuration).ContainsKey(primitive.Id) => RemoteChecks.NotVerified,
+        { Agent: { Class: "ha", Type: "balancer" } } => RemoteChecks.NotVerified,
+        { Agent.Class: "systemd" or "service" or "lsb" } => "none",
+        _ => null,
+    };
 
     private static NodeReply WithSilence(NodeReply node, ReplicaView view) =>
         node with { LongestSilenceMs = Milliseconds(view.SilenceOf(node.Name).Longest) };
@@ -128,7 +160,7 @@ internal static class StatusView
             : null;
     }
 
-    private static IEnumerable<ResourceReply> WithMembers(ResourceReply resource) =>
+    public static IEnumerable<ResourceReply> WithMembers(ResourceReply resource) =>
         resource.Members.SelectMany(WithMembers).Prepend(resource);
 
     /// <summary>True if the whole cluster is in maintenance mode.</summary>

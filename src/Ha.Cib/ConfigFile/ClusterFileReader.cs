@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile.Tables;
 using Ha.InformationBase.Model;
 
@@ -56,7 +57,8 @@ public static class ClusterFileReader
             ? configuration : cluster.Complete(configuration);
         ConfigurationChecks.Check(configuration, context, cluster?.Members);
         SupportChecks.Check(configuration, context.Diagnostics);
-        ConfigurationCheck[] checks = [FencingChecks.Check, AddressChecks.Check, AddressServiceChecks.Check];
+        ConfigurationCheck[] checks =
+            [FencingChecks.Check, AddressChecks.Check, AddressServiceChecks.Check, CheckAttributes.Validate];
         foreach (var check in checks.Concat(agents?.Checks ?? []))
         {
             check(configuration, context.Diagnostics);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile.Tables;
 using Ha.InformationBase.Model;
 
@@ -66,7 +67,8 @@ public static class ConfigurationTree
             .Text("agent", agent is { Class: "stonith" } ? agent.Type : agent?.ToString())
             .Text("template", template)
             .Sets("params", $"{id}-params", resource.Parameters)
-            .Sets("meta", $"{id}-meta", resource.Meta)
+            .Sets("meta", $"{id}-meta", CheckAttributes.Without(resource.Meta))
+            .Values(CheckAttributes.FieldsOf(resource.Meta))
             .Sets("utilization", $"{id}-utilization", resource.Utilization)
             .Objects(
                 "op", operations.Where(operation => !DefaultMonitors.IsDefault(operation)),
@@ -136,6 +138,12 @@ internal sealed class TreeFields
     public TreeFields Value(string name, HoconValue value)
     {
         _fields.Add((name, value));
+        return this;
+    }
+
+    public TreeFields Values(IEnumerable<(string Name, HoconValue Value)> fields)
+    {
+        _fields.AddRange(fields);
         return this;
     }
 

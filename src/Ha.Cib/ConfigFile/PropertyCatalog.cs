@@ -178,6 +178,12 @@ public static class PropertyCatalog
         new("flapping-window", ValueKind.Duration, "30s",
             "A resource that fails again within this time after a restart is flapping, and its next restart on that node is delayed by 1 s, doubling each time up to 60 s. "
             + "After three such failures it moves to another node; if migration-threshold is set, that decides instead. 0 turns this off for failed monitors, but not for failed starts"),
+        new("keep-retrying", ValueKind.Boolean, "true",
+            "Whether the cluster keeps trying to start the resource, with a delay of 5 to 60 s, when failures have banned it from every node. With false it stays stopped, as in Pacemaker"),
+        new("min-healthy-time", ValueKind.Duration, "15s", "How long the resource must run without a failure before 'ha node patch' or a rolling restart continues"),
+        new("protected", ValueKind.Boolean, "false", "Whether a new configuration may remove the resource only with --remove NAME"),
+        new("check", ValueKind.Text, "", "The stored form of a resource's setting 'check'. Write that setting instead"),
+        new("same-files", ValueKind.Text, "", "The stored form of a resource's setting 'same-files'. Write that setting instead"),
         new("multiple-active", ValueKind.Word, "stop_start",
             "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -123,9 +124,7 @@ internal static class ResourceReader
             Agent = AgentOf(id, agent, body),
             TemplateId = template,
             Parameters = body.Sets("params", $"{id}-params", null),
-            Meta = WithLimits(
-                id, body.Sets("meta", $"{id}-meta", PropertyCatalog.Meta),
-                body.Object("limits")?.Attributes($"{id}-limits", PropertyCatalog.Limits)),
+            Meta = MetaOf(id, body),
             Utilization = body.Sets("utilization", $"{id}-utilization", null),
             Operations = OperationsOf(id, body).ToValueList(),
             Origin = body.At,
@@ -134,17 +133,21 @@ internal static class ResourceReader
         return primitive;
     }
 
-    // Stores the process limits as meta attributes named limit-NAME instead of in a field of their own. Daemons of
-    // older versions preserve unknown attributes but reject unknown fields.
-    private static ValueList<AttributeSet> WithLimits(string id, ValueList<AttributeSet> meta, AttributeSet? limits)
+    // Stores the limits, the check and the listed files as meta attributes instead of in fields of their own. Daemons
+    // of older versions preserve unknown attributes but reject unknown fields.
+    private static ValueList<AttributeSet> MetaOf(string id, FileScope body)
     {
-        if (limits is null or { Values.Count: 0 })
+        var meta = body.Sets("meta", $"{id}-meta", PropertyCatalog.Meta);
+        var limits = body.Object("limits")?.Attributes($"{id}-limits", PropertyCatalog.Limits);
+        var values = (limits?.Values ?? []).Select(pair => pair with { Name = $"limit-{pair.Name}" })
+            .Concat(CheckAttributes.Read(body)).ToList();
+        if (values.Count == 0)
         {
             return meta;
         }
 
-        var values = limits.Values.Select(pair => pair with { Name = $"limit-{pair.Name}" });
-        var plain = meta.FirstOrDefault(set => set.Id == $"{id}-meta") ?? limits with { Id = $"{id}-meta", Values = [] };
+        var plain = meta.FirstOrDefault(set => set.Id == $"{id}-meta")
+            ?? new AttributeSet { Id = $"{id}-meta", Origin = limits?.Origin ?? body.At };
         return meta.Where(set => set.Id != plain.Id)
             .Prepend(plain with { Values = plain.Values.Concat(values).ToValueList() }).ToValueList();
     }

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile.Tables;
 using Ha.InformationBase.Model;
 
@@ -75,6 +76,8 @@ public static class SchemaCatalog
         .. BlocksOf("params", "Parameters of the agent"),
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. Accepts the same keys as rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
+        Object("check", "An HTTP request, a TCP connection or a script that shows whether the service works"),
+        new("same-files", ValueKind.List, "", "Files that should be the same on all nodes, by absolute path; at most 32. The status reports a difference"),
         Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
         Object("op", "Operations, by action, such as monitor { interval = 10s }. To define an action twice, choose your own key for the second, "
             + "such as my-check { name = monitor, interval = 60s }. Each operation accepts the same keys as op-defaults"),
@@ -152,7 +155,8 @@ public static class SchemaCatalog
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>
     public static IReadOnlyList<SchemaSection> All =>
     [
-        Root, Cluster, Node, Resource, Limits, Group, Clone, Device, .. ConstraintSection.Known.Sections,
+        Root, Cluster, Node, Resource, CheckSchema.OfResource, Limits, Group, Clone, Device,
+        .. ConstraintSection.Known.Sections,
         ConstraintTables.ResourceSet.Section,
         AttributeBlock, .. RuleTables.Sections, Alert, AlertParameters,
     ];

@@ -53,6 +53,21 @@ internal static class SectionValues
         return null;
     }
 
+    public static void ReportInvalid(FileScope scope, string key, string text, string fix) =>
+        ReportError(scope, key, $"{scope.Join(key)} has the invalid value '{NameChecks.ForDisplay(text)}'", fix);
+
     public static void ReportError(FileScope scope, string name, string what, string fix) =>
         scope.Diagnostics.Error("HA2011", scope.PlaceOf(name), what, fix);
+
+    /// <summary>Returns an object or a list as text for an attribute.</summary>
+    public static string OneLine(HoconValue value) => HoconWriter.Line(Requoted(value));
+
+    // A value that was concatenated or substituted may need quotes that it did not have in the file.
+    private static HoconValue Requoted(HoconValue value) => value switch
+    {
+        HoconObject body => HoconWriter.Object(body.Fields.Select(field => (field.Name, Requoted(field.Value)))),
+        HoconArray list => HoconWriter.List(list.Items.Select(Requoted)),
+        HoconScalar { IsNull: false } scalar => HoconWriter.Text(scalar.Text),
+        _ => value,
+    };
 }

@@ -45,6 +45,27 @@ public static class ActivityChecks
         return last is null ? Activity.Unknown : After(last);
     }
 
+    /// <summary>Returns the activity of a resource or clone instance on a node.</summary>
+    public static Activity On(NodeState? node, string resource) =>
+        node?.HistoryOf(resource) is { } history ? Of(history) : Activity.Unknown;
+
+    /// <summary>Returns the operation that left the resource running, or null if it does not run or has failed
+    /// since.</summary>
+    public static HistoryEntry? HealthySince(ResourceHistory? history)
+    {
+        if (history is null || Of(history) is not (Activity.Started or Activity.Promoted)
+            || OperationApply.IsFailureRecord(history.Entries.MaxBy(entry => entry.CallId)!))
+        {
+            return null;
+        }
+
+        return history.Entries.Where(entry => entry.Interval == TimeSpan.Zero).MaxBy(entry => entry.CallId);
+    }
+
+    /// <summary>Returns the last failure in a history, or null.</summary>
+    public static HistoryEntry? LastFailure(ResourceHistory? history) =>
+        history?.Entries.FirstOrDefault(OperationApply.IsFailureRecord);
+
     /// <summary>Returns the activity after one finished, non-recurring operation.</summary>
     public static Activity After(HistoryEntry entry) => (entry.Operation, entry.ExitCode) switch
     {

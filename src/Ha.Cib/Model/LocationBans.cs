@@ -1,18 +1,9 @@
 namespace Ha.InformationBase.Model;
 
-/// <summary>Finds the bans that need no scheduler run: those of location constraints and moves that name a node.
+/// <summary>Finds the bans that need no scheduler run: those of location constraints that name a node.
 /// Rules, patterns, sets and colocations are not evaluated.</summary>
 public static class LocationBans
 {
-    /// <summary>True if the primitive certainly cannot run on the node.</summary>
-    public static bool IsBanned(Cib cib, string primitive, string node)
-    {
-        var owners = OwnersOf(cib.Configuration, primitive);
-        return cib.Status.Moves.Any(
-                move => owners.Contains(move.ResourceId) && move.ToNode is null && move.FromNodes.Contains(node))
-            || Of(cib.Configuration, owners, node).Any(one => one.Lifetime.IsEmpty && IsBan(one));
-    }
-
     /// <summary>True if no such constraint bans the node and, in an opt-in cluster, one allows it.</summary>
     public static bool IsAllowed(Configuration configuration, string primitive, string node)
     {

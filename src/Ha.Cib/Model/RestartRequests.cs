@@ -10,6 +10,9 @@ public static class RestartRequests
     /// <summary>The reason of the move that keeps a restarted resource on its node.</summary>
     public const string MoveReason = "restart on the same node";
 
+    /// <summary>With a clone's ID, the transient node attribute that stops its instance on that node.</summary>
+    public const string NodePrefix = "#rolling-restart-";
+
     private const string TargetRole = "target-role";
 
     /// <summary>Returns the resources whose restart is requested.</summary>
@@ -20,6 +23,16 @@ public static class RestartRequests
     public static Configuration WithStops(Configuration configuration) => !Of(configuration).Any()
         ? configuration
         : configuration with { Resources = configuration.Resources.Select(one => WithStop(one, false)).ToValueList() };
+
+    /// <summary>Returns the bans that stop single instances for a rolling restart.</summary>
+    public static IEnumerable<LocationConstraint> Bans(Cib cib) =>
+        from node in cib.Status.Nodes
+        from pair in node.Attributes.SelectMany(set => set.Values)
+        where pair.Name.StartsWith(NodePrefix, StringComparison.Ordinal)
+        select new LocationConstraint
+        {
+            Id = $"{pair.Name[1..]}-{node.Name}", Resource = pair.Name[NodePrefix.Length..], Node = node.Name, Score = "-INFINITY",
+        };
 
     // Only a runtime override counts, because the coordinator cannot remove an attribute of the file.
     private static bool IsRequested(Resource resource) => resource.Meta.Any(set =>

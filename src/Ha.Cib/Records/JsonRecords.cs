@@ -3,7 +3,9 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 
 namespace Ha.InformationBase.Records;
 
@@ -59,5 +61,7 @@ public static class JsonRecords
 [JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
 [JsonSerializable(typeof(Procedure))]
+[JsonSerializable(typeof(Dictionary<string, ResourceReadiness>), TypeInfoPropertyName = "Readiness")]
+[JsonSerializable(typeof(Dictionary<string, RemoteResult>), TypeInfoPropertyName = "RemoteResults")]
 [JsonSerializable(typeof(string[]))]
 internal sealed partial class RecordJson : JsonSerializerContext;

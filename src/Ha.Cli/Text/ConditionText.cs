@@ -17,7 +17,8 @@ internal static class ConditionText
         var (text, groups) = (new StringBuilder(), Groups(conditions));
         foreach (var (cause, consequences) in groups.Take(MaxProblems))
         {
-            text.Append(Line(cause.Accepted ? "  i " : "  ! ", cause.Text, cause.Next));
+            text.Append(
+                Line(cause.Accepted || cause.Severity == Verdict.Info ? "  i " : "  ! ", cause.Text, cause.Next));
             foreach (var one in consequences.Take(MaxConsequences))
             {
                 text.Append(Line("      ", one.Text, one.Next));

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.InformationBase.Checks;
 
 namespace Ha.Cli.Text;
 
@@ -24,6 +26,7 @@ internal static class StatusText
         text.Append(status.Procedures is null ? "" : $"\n{ProcedureText.Table(status.Procedures)}");
         AppendNodes(text, status);
         AppendResources(text, status);
+        AppendFailover(text, status);
         text.Append(DatabaseText.Of(status.Databases ?? []));
         text.Append(status.Balancers is null ? "" : $"\n{BalancerText.Of(status.Balancers)}");
         return text.ToString();
@@ -93,6 +96,33 @@ internal static class StatusText
             AppendResource(text, resource, "");
         }
     }
+
+    private static void AppendFailover(StringBuilder text, StatusReply status)
+    {
+        var rows = (
+            from service in status.Resources
+            let checks = StatusView.WithMembers(service).Where(one => one.Check is not null)
+                .Select(one => $"{one.Id}: {CheckText(one)}").ToList()
+            let isSingle = service is { Kind: "clone", PromotedOn: [] } || status.NodesTotal < 2
+            where service.CanFailOverTo is not null && (checks.Count > 0 || !isSingle)
+            let nodes = isSingle ? "-" : service.CanFailOverTo is { Count: > 4 } many ? $"{many.Count} nodes"
+                : string.Join(',', service.CanFailOverTo!.DefaultIfEmpty("no node"))
+            select $"  {service.Id,-(NameWidth - 2)}  {nodes,-22} {string.Join("; ", checks)}".TrimEnd()).ToList();
+        if (rows.Count > 0)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"\n{"SERVICES",-NameWidth}  {"can fail over to",-22} check\n");
+            text.AppendJoin('\n', rows).Append('\n');
+        }
+    }
+
+    private static string CheckText(ResourceReply resource) => resource.Check switch
+    {
+        "none" => "no check, so a hang goes unnoticed",
+        RemoteChecks.Verified => "verified by another node",
+        RemoteChecks.Unreachable => "unreachable from other nodes",
+        RemoteChecks.Pending => "being verified",
+        _ => "not verified by another node",
+    };
 
     private static void AppendResource(StringBuilder text, ResourceReply resource, string indent)
     {

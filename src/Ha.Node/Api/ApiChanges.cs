@@ -73,6 +73,18 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         return true;
     }
 
+    /// <summary>Responds with 409 and returns true if the change would remove a protected resource.</summary>
+    public async Task<bool> RemovesProtected(HttpContext context, CibChange change)
+    {
+        if (ProtectedResources.Refusal(node.View.Cib.Configuration, change, []) is not { } refusal)
+        {
+            return false;
+        }
+
+        await ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Refused, refusal);
+        return true;
+    }
+
     /// <summary>Returns and logs the denial message if the caller lacks the required role; otherwise returns
     /// null.</summary>
     public string? Refusal(HttpContext context, AccessRole needed)
@@ -123,6 +135,11 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         configuration = EditedConfiguration.WithCibadminConstraints(node.View.Cib.Configuration, configuration);
         var change = Renames.WithOverrides(
             node.View.Cib, new CibChange.SetConfiguration(configuration, Encoding.UTF8.GetString(body), expected, ""));
+        if (await RemovesProtected(context, change))
+        {
+            return;
+        }
+
         if (isDryRun)
         {
             // Compare with what the caller may see. The real values would confirm a guessed password.

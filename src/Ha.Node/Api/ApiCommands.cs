@@ -13,9 +13,10 @@ namespace Ha.Node.Api;
 /// and ha-front then runs <c>ha</c> itself.</summary>
 internal static class ApiCommands
 {
-    public static Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, Run);
+    public static Task Run(HttpContext context, AccessRole role) =>
+        ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, (_, body) => Run(context, body, role));
 
-    private static async Task Run(HttpContext context, byte[] body)
+    private static async Task Run(HttpContext context, byte[] body, AccessRole role)
     {
         if (Encoding.UTF8.GetString(body).Split('\0') is not [var color, .. var words]
             || !InProcessInvocation.CanRunInProcess(words))
@@ -28,7 +29,10 @@ internal static class ApiCommands
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var error = new StringWriter(CultureInfo.InvariantCulture);
         string[] line = words[0].StartsWith('[') ? words : [.. words, "--socket", ApiServer.SocketOf(context)];
-        var code = await CommandTree.RunInProcess(line, new InProcessInvocation(color == "color") { Output = output, Error = error });
+        var code = await CommandTree.RunInProcess(line, new InProcessInvocation(color == "color")
+        {
+            Output = output, Error = error, MayReadLogs = role >= ApiLogs.NeededRole,
+        });
         await Send(context, code, output.ToString(), error.ToString());
     }
 

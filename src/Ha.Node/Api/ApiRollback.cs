@@ -57,6 +57,11 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
         var restored = EditedConfiguration.RolledBack(cib.Configuration, old.Configuration);
         var change = Renames.WithOverrides(cib, new CibChange.SetConfiguration(
             restored, old.SourceText, expected ?? cib.Revision, $"rollback to revision {old.Revision}"));
+        if (await changes.RemovesProtected(context, change))
+        {
+            return;
+        }
+
         if (!isDryRun)
         {
             await changes.Propose(context, change);

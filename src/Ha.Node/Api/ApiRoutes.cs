@@ -47,7 +47,7 @@ internal sealed class ApiRoutes
     [
         "/v1/status", "/v1/why/NAME", "/v1/events", "/v1/cib", "/v1/settled", "/v1/change", "/v1/configuration",
         "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/v1/hosts", "/metrics",
-        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/fencing", "/v1/procedures", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
+        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/logs/NAME", "/v1/fencing", "/v1/procedures", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
     ];
 
     /// <summary>Registers the routes.</summary>
@@ -69,7 +69,8 @@ internal sealed class ApiRoutes
         app.MapPost("/v1/change", WithoutQuery(_changes.Change));
         app.MapPost("/v1/configuration", _changes.Configuration);
         app.MapPost("/v1/tool", RequireViewer(WithoutQuery(new ApiTools(_node, _changes, Pending).Run)));
-        app.MapPost("/v1/command", RequireViewer(ApiCommands.Run));
+        app.MapPost("/v1/command", RequireViewer(context =>
+            ApiCommands.Run(context, ApiServer.RoleOf(context, _node.View.Cib.Configuration))));
         app.MapGet("/v1/access", RequireViewer(context => ApiServer.Write(
             context,
             new AccessReply
@@ -89,6 +90,7 @@ internal sealed class ApiRoutes
         var details = new ApiDetails(_node);
         app.MapGet("/v1/resources/{name}", RequireViewer(details.Resource));
         app.MapGet("/v1/nodes/{name}", RequireViewer(details.Node));
+        app.MapGet("/v1/logs/{name}", new ApiLogs(_node, _changes).Handle);
         app.MapGet("/v1/fencing", RequireViewer(details.Fencing));
         var rollback = new ApiRollback(_node, new ApiRevisions(_node), _changes);
         app.MapGet("/v1/revisions/{revision}/changes", RequireViewer(rollback.Changes));

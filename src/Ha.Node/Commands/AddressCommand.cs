@@ -73,19 +73,11 @@ internal static class AddressCommand
             return call.Fail(ExitCode.Refused, virtualAddress);
         }
 
-        // An online node that lacks its new address would lose contact and be fenced.
         foreach (var node in changed.Where(node => session.Present.Contains(node.Name)))
         {
-            var check = new HostRequest(HostRequestKind.CheckAddresses)
+            if (await WhyUnusable(session, node) is { } refusal)
             {
-                Nodes = [node.Name],
-                Words = [.. node.Addresses.Select(address => address.ToString())],
-            };
-            if (HostRequests.Problems(await session.Ask(check)) is { Length: > 0 } problem)
-            {
-                return call.Fail(
-                    ExitCode.Refused, $"{problem} Add the new address to a network interface of {node.Name} first, and repeat the command. Keep the old address until the change is complete. "
-                        + $"If the host cannot have both addresses at once, take these steps on {node.Name} instead: run 'systemctl stop ha', change the host's address, run this command, and run 'systemctl start ha'.");
+                return call.Fail(ExitCode.Refused, refusal);
             }
         }
 
@@ -98,8 +90,33 @@ internal static class AddressCommand
             ? $"Would change the address {text}."
             : $"Changed the address {text}. " + (offline.Count > 0
                 ? $"{string.Join(", ", offline)} {(offline.Count == 1 ? "is" : "are")} offline and did not receive this change, so run the same command there before you start ha there. {Apply}"
-                : $"When 'ha status' shows {hosts} as online, remove the old address from the network interface there. "
-                    + $"If the old and new addresses are in one IPv4 subnet, run 'sysctl net.ipv4.conf.all.promote_secondaries=1' on {hosts} before you remove the old one, or the kernel removes both. {Apply}"));
+                : $"When 'ha status' shows {hosts} as online, remove the old address from the network interface there. {Apply}"));
+    }
+
+    // An online node whose new address does not work would lose contact and be fenced.
+    private static async Task<string?> WhyUnusable(MemberSession session, EngineNode node)
+    {
+        var check = new HostRequest(HostRequestKind.CheckAddresses)
+        {
+            Nodes = [node.Name],
+            Words = [.. node.Addresses.Select(address => address.ToString())],
+        };
+        var answers = await session.Ask(check);
+        if (HostRequests.Problems(answers) is { Length: > 0 } problem)
+        {
+            return $"{problem} Add the new address to a network interface of {node.Name} first, and repeat the command. Keep the old address until the change is complete. "
+                + $"If the host cannot have both addresses at once, take these steps on {node.Name} instead: run 'systemctl stop ha', change the host's address, run this command, and run 'systemctl start ha'.";
+        }
+
+        if (answers.SelectMany(answer => answer.Words ?? []).FirstOrDefault() is { } secondary)
+        {
+            return $"The kernel of {node.Name} would remove {secondary} together with the old address. Run 'sysctl net.ipv4.conf.all.promote_secondaries=1' there, and repeat the command.";
+        }
+
+        var reach =
+            check with { Kind = HostRequestKind.ReachAddresses, Nodes = [.. session.Present.Except([node.Name])] };
+        return (await session.Ask(reach)).FirstOrDefault(answer => answer.State == HostAnswer.Failed) is { } failed
+            ? $"Not all nodes can reach the new address of {node.Name}. {failed.Problem()} Correct the routes or the firewall, and repeat the command." : null;
     }
 
     private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)

@@ -145,7 +145,7 @@ internal static class BackupCommands
         {
             Description = "Restore this node's local files (such as node.conf, nodes.conf and the cluster key) and secrets instead of the cluster configuration; works while ha is stopped",
         };
-        var (flags, config) = (new ChangeFlags(), ClusterCommands.Config());
+        var (flags, config) = (new ChangeFlags { CanRemove = true }, ClusterCommands.Config());
         var command = new Command("restore", "Restore the configuration of a running cluster from a backup") { file, host, config };
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>

@@ -161,7 +161,7 @@ internal static class FileCommands
         var expected = new Option<long?>("--expect-rev") { Description = "Apply only if the cluster's configuration has this revision number (see 'ha history'); otherwise exit with status 103" };
         var exitCode = new Option<bool>("--exit-code") { Description = "With --dry-run, exit with status 10 if the file differs from the cluster's configuration" };
         var noAgents = NoAgents();
-        var flags = new ChangeFlags();
+        var flags = new ChangeFlags { CanRemove = true };
         var command = new Command("apply", "Apply a configuration file to the cluster")
         {
             file, allow, expected, exitCode, noAgents,

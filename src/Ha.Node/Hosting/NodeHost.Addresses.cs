@@ -1,10 +1,12 @@
+using Akka.Actor;
+using Ha.Actors.Readiness;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip;
 
 namespace Ha.Node.Hosting;
 
-/// <summary>Keeps virtual IPs from expiring between one daemon and the next, and clears their link failures.</summary>
+/// <summary>Keeps virtual IPs from expiring between one daemon and the next, and reports on their links.</summary>
 internal sealed partial class NodeHost
 {
     private bool _hasAdoptedAddresses;
@@ -27,6 +29,13 @@ internal sealed partial class NodeHost
     private async Task<bool> ClearLinkFailures(string resource) => View.IsActive && await Propose(
         new CibChange.ForgetFailures(_settings.Name, resource), _settings.Name, s_statusTimeout, CancellationToken.None)
         is ChangeOutcome.Ok or ChangeOutcome.Fail { IsLate: false };
+
+    private async Task PublishReadiness(string resource)
+    {
+        var proposed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _node?.Tell(new ObserveNow(resource, proposed.SetResult));
+        await proposed.Task.WaitAsync(s_statusTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     // A managed address keeps its short lifetime, so that it disappears if a restarting daemon never returns.
     private void KeepUnmanagedAddresses()

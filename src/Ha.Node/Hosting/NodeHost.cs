@@ -8,6 +8,7 @@ using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
 using Ha.Actors.Messaging;
+using Ha.Actors.Readiness;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.Actors.Runtime;
@@ -33,6 +34,7 @@ using Ha.Resources.Agents.Vip;
 using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
+using Ha.Resources.Readiness;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.Hosting;
@@ -150,7 +152,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Log = text => _log.Info(text),
             ServerEnded = MonitorNow,
             ClearFailures = ClearLinkFailures,
-            FailoverObstacle = id => Policy.Live.FailoverRules.Obstacle(View.Cib, id, settings.Name, Now()),
+            PublishReadiness = PublishReadiness,
             RingAddresses = () => _link.RingAddresses,
             IsUnplugged = IsUnplugged,
             Routers = _routerFacts,
@@ -282,6 +284,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         HasConfiguredTimeout = (resource, action) =>
             DefaultTimeouts.Configured(View.Cib.Configuration, resource, action) is not null,
         OnUnitChanged = MonitorNow,
+        OnUnitStarted = resource => _node?.Tell(new ObserveNow(resource)),
     };
 
     private NodePorts PortsOf(
@@ -296,6 +299,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Watchdog = _watchdog,
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices, _settings.Name, CancellationToken.None)),
             Disk = new StateDisk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
+            Probes = new HostProbes(_systemd, _builtIn, _settings.OcfRoot, _settings.InitDirectory),
             InheritsResources = started.MayRunAny,
             Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),

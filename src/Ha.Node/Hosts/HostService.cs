@@ -11,11 +11,16 @@ using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine;
 using Ha.Engine.Transport;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
 using Ha.Node.Commands;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
+using Ha.Resources.Agents.Vip;
+using Ha.Resources.Checks;
+using Ha.Resources.Linux;
+using Ha.Resources.Linux.Rtnetlink;
 
 namespace Ha.Node.Hosts;
 
@@ -23,6 +28,8 @@ namespace Ha.Node.Hosts;
 internal sealed class HostService : IDisposable
 {
     private const long MaxReportBytes = 32 * 1024 * 1024;
+
+    private static readonly TimeSpan s_reachTimeout = TimeSpan.FromSeconds(2);
 
     private readonly NodeSettings _settings;
     private readonly INodeGateway _node;
@@ -70,6 +77,7 @@ internal sealed class HostService : IDisposable
             HostRequestKind.Report => Ask(
                 AllNodes.Where(node => node != _settings.Name), request, cancel, PeerRequests.MaxDuration),
             HostRequestKind.Ping or HostRequestKind.CheckAddresses or HostRequestKind.Stop
+                or HostRequestKind.Logs or HostRequestKind.ReachAddresses
                 or HostRequestKind.Dissolve => Ask(request.Nodes.Distinct().Take(NodeList.MaxNodes), request, cancel),
             _ => null,
         };
@@ -133,6 +141,8 @@ internal sealed class HostService : IDisposable
         // A rotation continues if its client goes away.
         HostRequestKind.RotateKey => await _keys.Run(step => Ask(AllNodes, step, _ended.Token), request.IsDryRun),
         HostRequestKind.CheckAddresses => CheckAddresses(request.Words),
+        HostRequestKind.ReachAddresses => await ReachAddresses(request.Words, cancel),
+        HostRequestKind.Logs => await ResourceJournal.Read(_node.View.Cib, _settings.Name, request, cancel),
         HostRequestKind.ReadNodes when _peers.ReadNodes() is { } list =>
             Ok() with { Data = Encoding.UTF8.GetBytes(NodesFile.Write(list)) },
         HostRequestKind.RemoveNode => await Remove(request.Name, cancel),
@@ -156,7 +166,28 @@ internal sealed class HostService : IDisposable
         var own = LocalAddresses.All();
         return addresses.FirstOrDefault(text => !IPAddress.TryParse(text, out var address)
             || !(own.Contains(address) || IPAddress.IsLoopback(address))) is { } missing
-            ? Failed($"No network interface of {_settings.Name} has the new address {missing}.") : Ok();
+            ? Failed($"No network interface of {_settings.Name} has the new address {missing}.")
+            : Ok() with { Words = [.. addresses.Where(IsRemovedWithPrimary)] };
+    }
+
+    // The kernel removes a secondary IPv4 address together with the first one of its subnet.
+    private static bool IsRemovedWithPrimary(string address)
+    {
+        static bool Promotes(string device) => KernelFile.Read($"/proc/sys/net/ipv4/conf/{device}/promote_secondaries").Trim() != "0";
+        return !address.Contains(':') && !Promotes("all") && Netlink.List(out _).Any(
+            one => one.IsSecondary && one.Address.ToString() == address && !Promotes(LeasedAddress.NameOf(one.Device)));
+    }
+
+    // A refused connection counts as success, because the other daemon may not listen on its new address yet.
+    private async Task<HostAnswer> ReachAddresses(IReadOnlyList<string> addresses, CancellationToken cancel)
+    {
+        var results = await Task.WhenAll(
+            from text in addresses.Take(NodeList.MaxNodes)
+            let target = EndpointText.Endpoint(text, _peers.ReadNodes()?.Port ?? 0)
+            where target is not null
+            select NetworkProbe.Run(target, null, s_reachTimeout, cancel));
+        return Array.Find(results, result => result.IsUnreachable).Failure is { } failure
+            ? Failed($"{failure}.") : Ok();
     }
 
     private async Task<HostAnswer> Remove(string name, CancellationToken cancel)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.Api.Alerts;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
@@ -13,14 +14,6 @@ namespace Ha.Node.Metrics;
 internal static class ClusterSamples
 {
     private const string FailCountPrefix = "fail-count-";
-
-    // Reason codes for bans that result from where other resources run, not from the node itself. A node banned only
-    // for these reasons still counts in ha.spare_nodes, because the bans change when those resources move.
-    private static readonly string[] s_relativeBanCauses =
-    [
-        Cause.ColocationWith, Cause.AntiColocation, Cause.GroupPredecessor, Cause.DependentWishes, Cause.InContainer,
-        Cause.ContainerMissing, Cause.Move, Cause.CloneMax, Cause.CloneNodeMax, Cause.BelowZero,
-    ];
 
     /// <summary>Adds the cluster's state metrics. Without an active epoch only quorum, health, failed fencing
     /// and peer problems are reported, because other values may be stale.</summary>
@@ -78,7 +71,7 @@ internal static class ClusterSamples
             AddStates(snapshot, plan, resource, resource.Members.Count > 0 ? resource.Id : "");
         }
 
-        AddPlanned(snapshot, plan, view.Cib.Configuration);
+        AddPlanned(snapshot, plan, view.Cib);
         AddDatabases(snapshot, status.Databases ?? []);
         AddBalancers(snapshot, status.Balancers ?? []);
         foreach (var node in view.Cib.Status.Nodes)
@@ -177,18 +170,9 @@ internal static class ClusterSamples
         }
     }
 
-    private static void AddPlanned(MetricsSnapshot snapshot, Plan plan, Configuration configuration)
+    private static void AddPlanned(MetricsSnapshot snapshot, Plan plan, Cib cib)
     {
-        var devices = configuration.Resources.OfType<Primitive>().Where(one => one.IsFencingDevice)
-            .Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
-        var ready = plan.Nodes.Where(node => node is
-            {
-                IsOnline: true, IsPending: false, IsUnclean: false, IsStandby: false, IsShuttingDown: false,
-                IsToBeFenced: false,
-            }).Select(node => node.Name).ToList();
-        var places = plan.Resources.Where(resource => resource.IsWanted).ToLookup(
-            resource => resource.Collective.Length > 0 ? resource.Collective : resource.Id,
-            resource => ready.Where(node => !IsBannedFrom(resource, node)).ToList());
+        var targets = FailoverTargets.Of(cib, plan);
         foreach (var resource in plan.Resources)
         {
             snapshot.Add(ClusterMetrics.ResourceWanted, resource.IsWanted, ("resource", resource.Id));
@@ -202,19 +186,12 @@ internal static class ClusterSamples
                 snapshot.Add(ClusterMetrics.ResourceNotRunning, 1, ("resource", resource.Id), ("code", resource.Code));
             }
 
-            // A node counts as a spare (failover target) only if it can run every resource of the same group or clone.
-            if (!devices.Contains(resource.Id))
+            if (targets.GetValueOrDefault(resource.Id) is { Nodes.Count: var spare })
             {
-                var together = places[resource.Collective.Length > 0 ? resource.Collective : resource.Id];
-                var fit = ready.Count(node => together.All(nodes => nodes.Contains(node)));
-                snapshot.Add(ClusterMetrics.SpareNodes, Math.Max(0, fit - 1), ("resource", resource.Id));
+                snapshot.Add(ClusterMetrics.SpareNodes, spare, ("resource", resource.Id));
             }
         }
     }
-
-    private static bool IsBannedFrom(ResourcePlan resource, string node) => resource.Reasons.Any(reason =>
-        reason.Score.IsBan && (reason.Node == node || reason.Node.Length == 0) && !s_relativeBanCauses.Contains(
-            reason.Code));
 
     private static IEnumerable<IGrouping<string, double>> FailCounts(NodeState node) => node.Attributes
         .SelectMany(set => set.Values)

@@ -1,6 +1,7 @@
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Placement;
+using static Ha.Policy.Live.TrialRuns;
 
 namespace Ha.Policy.Live;
 
@@ -97,16 +98,5 @@ internal static class FlappingMoves
             };
     }
 
-    private static Cib With(Cib cib, List<LocationConstraint> bans) => cib with
-    {
-        Configuration = cib.Configuration with { Constraints = cib.Configuration.Constraints.AddRange(bans) },
-    };
-
-    private static int CountPlaced(PolicyRun run) => run.All().Where(resource => resource.IsPrimitive)
-        .Sum(resource => resource.AssignedTo is null ? 0 : resource.NextRole == Role.Promoted ? 2 : 1);
-
-    // Counts the healthy resources that would be stopped, moved or demoted.
-    private static int CountDisturbed(PolicyRun run) => run.All().Count(resource =>
-        resource is { IsPrimitive: true, HasFailed: false, ActiveOn: [var node] }
-        && (resource.AssignedTo != node || (resource.Role == Role.Promoted && resource.NextRole != Role.Promoted)));
+    private static int CountDisturbed(PolicyRun run) => run.All().Count(IsDisturbed);
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
-using Ha.Policy.Live.Agents;
 using Ha.Policy.Scheduling.Actions;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Graph;

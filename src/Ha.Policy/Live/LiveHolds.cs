@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Ha.InformationBase.Model;
-using Ha.Policy.Live.Agents;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Placement;
@@ -27,7 +26,6 @@ internal sealed class LiveHolds
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
     private readonly Dictionary<PolicyNode, UnfencingReport> _unfencing;
-    private readonly HashSet<(string Resource, string Node)> _withoutBgp;
     private readonly FailedFencings _failedFencings;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
@@ -40,7 +38,6 @@ internal sealed class LiveHolds
     {
         _run = run;
         _unfencing = UnfenceableNodes.ReportsOf(run);
-        _withoutBgp = RoutedAddressPlacement.WaitingStarts(run.Cib);
         _failedFencings = new FailedFencings(run);
         _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
         _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));
@@ -141,11 +138,6 @@ internal sealed class LiveHolds
         if (action.Is(Tasks.Start) && CloneLimits.OfStart(resource) is { } limit)
         {
             holds.Add(new Hold(limit, null));
-        }
-
-        if (action.Is(Tasks.Start) && _withoutBgp.Contains((InstanceId.ResourceOf(resource.HistoryId), node.Name)))
-        {
-            holds.Add(new Hold(new Why(Cause.WaitsForBgp, $"it is waiting for a BGP session on {node.Name}"), null));
         }
 
         if (action.Is(Tasks.Start) && resource.Top().Kind != ResourceKind.Clone && resource.ActiveOn.Count == 0)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
-using Ha.Policy.Live.Agents;
 using Ha.Policy.Rules;
 using Ha.Policy.Scheduling;
 using Ha.Policy.Scheduling.Placement;
@@ -291,8 +290,7 @@ internal static class LiveInput
     {
         var constraints = new List<Constraint>(cib.Configuration.Constraints.Count);
         constraints.AddRange(cib.Configuration.Constraints.Select(WithProbes));
-        constraints.AddRange(RoutedAddressPlacement.Bans(cib));
-        constraints.AddRange(DirectorPlacement.Constraints(cib));
+        constraints.AddRange(RestartRequests.Bans(cib));
         foreach (var move in cib.Status.Moves)
         {
             // For a promotable clone, a move applies to the promoted role, because the instances already run wherever

@@ -75,6 +75,7 @@ internal static class LiveResources
         return WithHolds(whole, holds, instances) with
         {
             IsCloned = isCloned,
+            NextAttempt = run.NextAttempts.TryGetValue(id, out var next) ? next : null,
             ActiveOn = Names(run, node => instances.Exists(instance => IsActiveOn(instance, node, holds))),
             PromotedOn = Names(run, node => instances.Exists(instance =>
                 instance.Role == Role.Promoted && instance.ActiveOn.Contains(node))),

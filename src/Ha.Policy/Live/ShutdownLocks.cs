@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
@@ -77,7 +78,7 @@ public static class ShutdownLocks
 
         // Clone instances and fence devices are never locked. Moving any part of a group releases all of it.
         return (since, cib.Configuration.Resources
-            .Where(top => top is Primitive or Group
+            .Where(top => top is Primitive or Group && !ServiceSet.FollowsPromotable(cib.Configuration, top.Id)
                 && !ResourceTree.Of(top).Any(part => cib.Status.Moves.Any(move => move.ResourceId == part.Id)))
             .SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Select(cib.Configuration.WithTemplate)

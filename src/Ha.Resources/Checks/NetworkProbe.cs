@@ -6,39 +6,24 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Tls;
 
 namespace Ha.Resources.Checks;
 
-/// <summary>The request of an HTTP health check, and the statuses that count as success.</summary>
-/// <param name="Path">The request target, in printable ASCII without spaces.</param>
-/// <param name="Host">The Host header and TLS server name, in the same characters; empty for the address.</param>
-/// <param name="IsTls">True for HTTPS.</param>
-/// <param name="Statuses">Inclusive ranges of status codes.</param>
-public sealed record HttpProbe(string Path, string Host, bool IsTls, ValueList<(int First, int Last)> Statuses)
-{
-    /// <summary>The maximum length of <see cref="Path"/> and of <see cref="Host"/>.</summary>
-    public const int MaxLength = 1024;
-
-    /// <summary>The statuses that count as success by default.</summary>
-    public static ValueList<(int First, int Last)> Successful => [(200, 299)];
-
-    /// <summary>True if the text cannot end a field of the request or add another.</summary>
-    public static bool IsSafe(string text) =>
-        text.Length <= MaxLength && text.All(letter => letter is > ' ' and <= '~');
-}
-
 /// <summary>The result of one run of a health check.</summary>
 /// <param name="Failure">Why the check failed; empty if it passed.</param>
 /// <param name="IsUnreachable">True if the host did not answer at all, not even by refusing the connection.</param>
-internal readonly record struct ProbeResult(string Failure, bool IsUnreachable = false)
+public readonly record struct ProbeResult(string Failure, bool IsUnreachable = false)
 {
+    /// <summary>The result of a check that has passed.</summary>
     public static ProbeResult Passed => new("");
 
-    /// <summary>True if the check's script could not be started, so the result shows nothing about a server.</summary>
+    /// <summary>True if this host could not run the check, so the result shows nothing about the service.</summary>
     public bool IsNotRun { get; init; }
 
+    /// <summary>True if the check has passed.</summary>
     public bool IsGood => Failure.Length == 0;
 }
 

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents;
@@ -52,7 +53,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
                     break;
                 case CibChange.RecordResult result:
                     CheckResult(change.Index, result, before, moved);
-                    CheckAnswer(result);
+                    CheckAnswer(result, moved.View.Cib.Configuration);
                     break;
             }
         }
@@ -117,9 +118,15 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
     }
 
     // A result in the replicated log must match what the agent really returned, including its duration in milliseconds.
-    private void CheckAnswer(CibChange.RecordResult result)
+    private void CheckAnswer(CibChange.RecordResult result, Configuration configuration)
     {
+        // A check decides such a result, and ServiceScene judges it by the clients.
         var entry = result.Entry;
+        if (entry.Operation == OperationName.Start && CheckAttributes.Of(configuration).ContainsKey(result.ResourceId))
+        {
+            return;
+        }
+
         var isDone = entry.Status is OperationStatus.Done or OperationStatus.Error;
         Cluster.Evaluated("S16");
         if (entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending && !_agentResults.Contains(

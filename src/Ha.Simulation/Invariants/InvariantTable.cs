@@ -1,3 +1,5 @@
+using Ha.Simulation.Services;
+
 namespace Ha.Simulation.Invariants;
 
 /// <summary>Lists all invariants of the simulation, with their numbers and the code that checks them.</summary>
@@ -42,12 +44,16 @@ public static class InvariantTable
         ("S31", "a resource starts only on a node that was unfenced for every disk, and since its last boot and fencing", nameof(StorageChecker)),
         ("S32", "a node counts as fenced by a storage device only after its key was removed from every disk", nameof(StorageChecker)),
         ("S50", "a resource's operations and log entries on a node stay below a limit per minute", nameof(RateChecker)),
+        ("S60", "a service never moves by itself from a ready node to one that is known not to be", nameof(ServiceScene)),
+        ("S61", "a fault that leaves the clients served restarts nothing", nameof(ClientRun)),
+        ("S62", "a fault of all nodes moves a service only a few times", nameof(ClientRun)),
         ("M1", "adding a node stops no resource", nameof(MembershipRun)),
         ("M2", "a node that has never joined is not fenced", nameof(MembershipRun)),
         ("M3", "every membership change completes, and all nodes end with the same members and votes", nameof(MembershipRun)),
         ("S40", "one failure or administrator action stops and fences nothing on other nodes, and fences its own node at most once", nameof(AvailabilityRun)),
         ("R1", "a node does not report HEALTHY while a wanted resource runs nowhere, once that can have been detected", nameof(ReportingChecker)),
         ("R2", "every outage is alerted while a daemon from before the outage is running", nameof(ReportingChecker)),
+        ("R3", "a node does not report HEALTHY while no client is served or no standby is ready, once that can have been detected", nameof(ServiceScene)),
         ("L1", "all resources run as planned, and the plan is empty", nameof(SeedRun)),
         ("L2", "an epoch forms that includes all nodes", nameof(SeedRun)),
         ("L3", "every request is answered by its deadline", nameof(AnswerChecker)),
@@ -62,5 +68,7 @@ public static class InvariantTable
         ("L12", "the cluster recovers from any state without an administrator", nameof(SeedRun)),
         ("L13", "the majority keeps a stable epoch although one node cannot receive the log", nameof(AvailabilityRun)),
         ("L14", "every node ends up unfenced", nameof(StorageChecker)),
+        ("L20", "a service ends on a ready node if there is one", nameof(ClientRun)),
+        ("L21", "a service returns without an administrator when its fault has ended", nameof(ClientRun)),
     ];
 }

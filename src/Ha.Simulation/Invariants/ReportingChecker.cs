@@ -76,7 +76,7 @@ public sealed class ReportingChecker(SimulatedCluster cluster) : Checker(cluster
     /// <inheritdoc/>
     public override void AtEnd() => Sample();
 
-    // Built-in agents are left out, because the world tracks virtual routers separately.
+    // Virtual routers are left out, because the world tracks them separately.
     private void Follow(Configuration configuration)
     {
         if (ReferenceEquals(configuration, _configuration))
@@ -86,7 +86,7 @@ public sealed class ReportingChecker(SimulatedCluster cluster) : Checker(cluster
 
         _configuration = configuration;
         var primitives = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
-            .Where(primitive => primitive.Agent is { IsFencing: false, Class: not "ha" }).ToList();
+            .Where(primitive => primitive.Agent is { IsFencing: false, Type: not "virtual-router" }).ToList();
         _limit = s_detection + Cluster.Knobs.Echo.Interval + Cluster.Knobs.Echo.Timeout + primitives
             .SelectMany(primitive => primitive.Operations).Select(operation => operation.Interval)
             .Append(DefaultMonitors.Interval).Max();

@@ -1,4 +1,5 @@
 using Ha.Balancing;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip;
 using Ha.Resources.Checks;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Ha.Balancing;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Checks;

@@ -1,5 +1,6 @@
 using System.Net;
 using Ha.Balancing;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Checks;
 using Ha.Vrrp.Track;

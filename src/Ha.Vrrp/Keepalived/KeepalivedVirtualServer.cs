@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Ha.Balancing;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.Resources.Checks;
 using Ha.Vrrp.Config;
 

@@ -30,7 +30,7 @@ example() {
 # The cluster runs nothing any more, for the next page.
 empty() {
   sed '/^resources/,$d' /etc/ha/cluster.conf > empty.conf
-  ha apply empty.conf --yes --wait=120s
+  ha apply empty.conf --remove db --yes --wait=120s
 }
 
 # The node with a database's address.

@@ -6,7 +6,9 @@ using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
@@ -53,6 +55,14 @@ public sealed class ConditionTests
         ["failure-ignored/web/n2"] = Commands("answer monitor web on n2 rc 1; monitor web on n2", "answer monitor web on n2 ok; cleanup web; settle")
             with { More = "resources.web.op.monitor.on-fail = ignore" },
         ["no-spare-node/web"] = Commands("transient n1 fail-count-web#start_0 INFINITY; transient n3 fail-count-web#start_0 INFINITY", "cleanup web"),
+        ["node-not-ready/web/n3"] = Readiness(ResourceReadiness.NotReady("no program")),
+        ["nodes-differ/web"] = Readiness(ResourceReadiness.Ready with { Digests = "missing /etc/web.conf" }),
+        ["second-copy/web/n3"] = Readiness(ResourceReadiness.Ready with { SecondCopy = "running" }),
+        ["second-copy-stopped/web/n3"] = Readiness(ResourceReadiness.Ready with { SecondCopy = "stopped" }),
+        ["service-unreachable/web"] = new(world => Reach(world, "unreachable"), world => Reach(world, "verified"))
+        {
+            More = "resources.web.check.tcp = 80",
+        },
         ["agent-warning/vip/n3"] = Attribute("vip-note-vip", "no BGP session"),
         ["database-role-unknown/db/n1"] = new(StartDatabase, world => world.Do("meta dbs target-role Stopped; settle")),
         ["database-asynchronous/db"] = File(Database + "resources.db.params { synchronous = \"off\", max_loss = 1000 }"),
@@ -149,6 +159,17 @@ public sealed class ConditionTests
         var world = new HealthWorld();
         world.Do("meta vip target-role Stopped; settle");
         Assert.Empty(OutcomeView.Failures(new CibChange.Cleanup(null, null, ""), world.Cib, world.Cib, world.Now));
+    }
+
+    private static Case Readiness(ResourceReadiness entry) => Attribute(
+        ResourceReadiness.Attribute, ResourceReadiness.Report.Store(
+            "", ValueMap<ResourceReadiness>.Empty.SetItem("web", entry)).Value!);
+
+    private static void Reach(HealthWorld world, string state)
+    {
+        var run = RemoteChecks.RunOf(world.Cib, ServiceEndpoint.AllOf(world.Cib.Configuration)["web"])!;
+        var results = ValueMap<RemoteResult>.Empty.SetItem("web", new(run.Id, state));
+        Array.ForEach(["n1", "n3"], node => world.Apply(RemoteChecks.Report.Store(node, results)));
     }
 
     private static void LoseReplication(HealthWorld world)

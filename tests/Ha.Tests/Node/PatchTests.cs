@@ -44,7 +44,8 @@ public sealed class PatchTests
         _world.Do("settle", "");
         Assert.Null(PatchRules.WhyNotReady(Status()));
         Assert.Equal(PatchPhase.Returning, PatchLock.Of(_world.Cib)?.Phase);
-        _world.Apply(Step("n2", "b/1")!.Changes[0]);
+        Assert.Null(Step("n2", "b/1"));
+        _world.Apply(Step("n2", "b/1", later: 15)!.Changes[0]);
         Assert.Null(PatchLock.Of(_world.Cib));
     }
 

@@ -274,7 +274,7 @@ internal sealed class PolicyWorld(int seed)
 
             var plan = Plan();
             foreach (var ended in CoordinatorRules.CompletedRequests(() => plan, _cib, _now, _transition)
-                .OfType<CibChange.EndMove>().ToList())
+                .Where(_ => !RestartRequests.Of(_cib.Configuration).Any()).ToList())
             {
                 Apply(ended);
             }

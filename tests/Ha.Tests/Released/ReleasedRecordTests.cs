@@ -4,8 +4,10 @@ using Ha.Api.Procedures;
 using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
+using Ha.Mariadb;
 using Ha.Node.Api;
 using Ha.Node.Commands;
 using Ha.Policy;
@@ -59,6 +61,23 @@ public sealed class ReleasedRecordTests
             written.Where(one => codecs.ContainsKey(one.Name)),
             one => Assert.Equal(one.Value, codecs[one.Name](one.Value!)));
     }
+
+    // The sample lists what the three database agents of that release published in a lab.
+    [Fact]
+    public void Every_database_record_is_declared_and_keeps_its_bytes() => Assert.All(
+        Text("database-records.txt").Split('\n').Select(line => line.Split(' ', 3)),
+        words =>
+        {
+            var (name, value) = (words[1], words[2]);
+            Assert.True(RecordRegistry.Find(Enum.Parse<RecordScope>(words[0]), name)?.IsReadable(value));
+            Assert.Equal(value, name.Split('-')[1] switch
+            {
+                "record" => SyncRecord.TryParse(value, out var record) ? record!.Text : null,
+                "position" => $"{value.Split(' ')[0]} {DataReport.Parse("n1", value.Split(' ', 2)[1])?.Text}",
+                "replica" => ReplicaAttribute.Parse(value)?.Text,
+                _ => value,
+            });
+        });
 
     [Fact]
     public async Task The_secrets_and_the_backup_are_read()

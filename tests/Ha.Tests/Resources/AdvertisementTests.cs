@@ -62,28 +62,4 @@ public sealed class AdvertisementTests
             (before, bytes) => RoutedAddressRules.Stalls(before.Rounds, [new BgpBacklog(IPAddress.Loopback, bytes)]));
         Assert.Equal(isStalled, last.Stalled.Contains(IPAddress.Loopback));
     }
-
-    [Fact]
-    public void An_aggregate_fails_neither_a_start_nor_a_monitor() => Assert.All(
-        [true, false],
-        isStart => Assert.Equal(OcfExit.Ok, RoutedAddressRules.ImmediateCode(Advertisement.Aggregated, isStart)));
-
-    [Theory]
-    [InlineData("rsc = vip, node = n2, score = -INFINITY", true)]
-    [InlineData("rsc = g, node = n2, score = -INFINITY", true)]
-    [InlineData("rsc = first, node = n2, score = -INFINITY", true)]
-    [InlineData("rsc = last, node = n2, score = -INFINITY", false)]
-    [InlineData("rsc = vip, node = n1, score = -INFINITY", false)]
-    [InlineData("rsc = vip, node = n2, score = 100", false)]
-    public void A_banned_node_cannot_take_over(string location, bool isBanned)
-    {
-        var file = ClusterFileReader.ReadText($$"""
-            cluster.name = t
-            nodes { n1.id = 1, n2.id = 2 }
-            resources { first.agent = "systemd:a", last.agent = "systemd:b", vip { agent = "ha:vip", params.ip = 192.0.2.1 } }
-            groups.g.members = [first, vip, last]
-            constraints.location.l { {{location}} }
-            """);
-        Assert.Equal(isBanned, LocationBans.IsBanned(Cib.Empty with { Configuration = file.Configuration! }, "vip", "n2"));
-    }
 }

@@ -5,7 +5,6 @@ using Ha.InformationBase.Model;
 using Ha.Node;
 using Ha.Node.Commands.HostChecks;
 using Ha.Policy.Live;
-using Ha.Policy.Live.Agents;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Tests.Policy;
 
@@ -48,28 +47,6 @@ public sealed class RoutedAddressTests
         Assert.Equal(1u, RoutedAddressRules.Metric(long.MaxValue, false));
         Assert.Equal(RoutedAddressRules.Metric(8, true), RoutedAddressRules.Metric(7, true));
     }
-
-    [Theory]
-    [InlineData(9, false, true, OcfExit.Degraded)]
-    [InlineData(10, false, true, OcfExit.Failed)]
-    [InlineData(3600, false, false, OcfExit.Degraded)]
-    [InlineData(3600, true, true, OcfExit.Degraded)]
-    public void A_monitor_fails_only_if_a_failover_would_help(int seconds, bool isCloned, bool hasBetter, int code)
-    {
-        int CodeWith(string? obstacle) =>
-            RoutedAddressRules.MonitorResult(TimeSpan.FromSeconds(seconds), isCloned, hasBetter, () => obstacle).Code;
-        Assert.Equal((code, OcfExit.Degraded), (CodeWith(null), CodeWith("db could not move")));
-    }
-
-    [Theory]
-    [InlineData(null, true, 18)]
-    [InlineData(1, true, 1)]
-    [InlineData(1, false, 18)]
-    [InlineData(3600, true, 18)]
-    public void A_restart_after_a_failure_does_not_delay_the_failover(int? failedAgo, bool hasBetter, int seconds) =>
-        Assert.Equal(
-            TimeSpan.FromSeconds(seconds),
-            RoutedAddressRules.StartWait(TimeSpan.FromSeconds(20), failedAgo * TimeSpan.FromSeconds(1), hasBetter));
 
     [Theory]
     [InlineData("""{"advertisedTo":{"10.1.0.1":{}},"paths":[{"sourced":true,"bestpath":{"overall":true}}]}""", true)]
@@ -120,24 +97,14 @@ public sealed class RoutedAddressTests
         Assert.Equal((true, false, !isMissing), (IsSent("BGP.next_hop: fd00:1::11"), IsSent("BGP.next_hop: fd00:1::1"), IsSent("BGP.med: 1")));
     }
 
-    [Theory]
-    [InlineData(true, 4)]
-    [InlineData(false, 18)]
-    public void A_missing_export_fails_a_start_early_if_another_node_can_take_over(bool hasBetter, int seconds) =>
-        Assert.Equal(
-            TimeSpan.FromSeconds(seconds),
-            RoutedAddressRules.StartWait(TimeSpan.FromSeconds(20), null, hasBetter, isExportSuspect: true));
-
     [Fact]
-    public void A_route_that_FRR_has_queued_is_an_outage_but_no_failure()
+    public void A_route_that_FRR_has_queued_is_recognized()
     {
         var sessions = FrrReplies.Sessions("""
             {"10.1.0.1":{"bgpState":"Established","minBtwnAdvertisementRunsTimerMsecs":30000},
              "10.1.0.2":{"bgpState":"Established","minBtwnAdvertisementRunsTimerMsecs":0}}
             """);
         Assert.Equal([true, false], sessions.Select(one => one.DelaysUpdates));
-        Assert.Equal(OcfExit.Ok, RoutedAddressRules.ImmediateCode(Advertisement.Queued, isStart: true));
-        Assert.Equal(OcfExit.Degraded, RoutedAddressRules.ImmediateCode(Advertisement.Queued, isStart: false));
     }
 
     [Fact]
@@ -161,75 +128,6 @@ public sealed class RoutedAddressTests
             """;
         var file = ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
         Assert.Equal(isWarned, file.Diagnostics.Any(one => one.Code == "HA2216"));
-    }
-
-    // Each node is SESSIONS/EXIT-CODE-OF-ITS-PROBE.
-    [Theory]
-    [InlineData("none/7 ipv4/0", "n1")]
-    [InlineData("ipv6/7 ipv4/7", "n1")]
-    [InlineData("none/0 ipv4/7", "")]
-    [InlineData("none/7 none/0", "")]
-    [InlineData("none/ ipv4/0", "n1")]
-    [InlineData("none/ ipv4/7", "")]
-    public void A_node_without_a_session_is_banned_unless_it_may_hold_the_address(string nodes, string banned)
-    {
-        var configuration = ClusterFileReader.ReadText(
-            """resources.a { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp } }""" + "\ncluster.name = c");
-        var states = nodes.Split(' ').Select(node => node.Split('/')).Select((parts, at) => new NodeState
-        {
-            Name = $"n{at + 1}",
-            Id = $"{at + 1}",
-            IsMember = true,
-            IsProcessUp = true,
-            Attributes = [new AttributeSet { Id = "s", Values = [new(RoutedAddressRules.SessionAttribute, parts[0])] }],
-            History = parts[1].Length == 0 ? [] : [new ResourceHistory
-            {
-                ResourceId = "a",
-                Agent = new AgentName("ha", null, "vip"),
-                Entries = [new HistoryEntry { Id = "a_last_0", Operation = "monitor", ExitCode = int.Parse(parts[1]) }],
-            }],
-        });
-        var cib = Cib.Empty with
-        {
-            Configuration = configuration.Configuration!,
-            Status = new Status { Nodes = states.ToValueList() },
-        };
-        Assert.Equal(banned, string.Join(' ', RoutedAddressPlacement.Bans(cib).Select(ban => ban.Node)));
-    }
-
-    [Theory]
-    [InlineData("", "down down", "n1 n2")]
-    [InlineData("", "down stable", "n1")]
-    [InlineData("", "new new", "")]
-    [InlineData("clones.b.of = a", "down down", "n1 n2")]
-    [InlineData("clones.b.of = a", "down stable", "")]
-    public void A_start_waits_while_its_node_has_no_session(string clone, string sessions, string waiting)
-    {
-        var configuration = ClusterFileReader.ReadText(
-            """resources.a { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp } }""" + $"\ncluster.name = c\n{clone}");
-        var states = sessions.Split(' ').Select((session, at) => new NodeState
-        {
-            Name = $"n{at + 1}",
-            Id = $"{at + 1}",
-            IsMember = true,
-            IsProcessUp = true,
-            Attributes = [new AttributeSet
-            {
-                Id = "s",
-                Values =
-                [
-                    new(RoutedAddressRules.SessionAttribute, session == "stable" ? "ipv4" : "none"),
-                    new(RoutedAddressRules.OutageAttribute, session == "down" ? "ipv4 ipv6" : "ipv6"),
-                ],
-            }],
-        });
-        var cib = Cib.Empty with
-        {
-            Configuration = configuration.Configuration!,
-            Status = new Status { Nodes = states.ToValueList() },
-        };
-        Assert.Equal(
-            waiting, string.Join(' ', RoutedAddressPlacement.WaitingStarts(cib).Select(one => one.Node).Order()));
     }
 
     [Theory]
@@ -260,30 +158,6 @@ public sealed class RoutedAddressTests
         var status = new Status { Nodes = [state] };
         var cib = Cib.Empty with { Configuration = configuration.Configuration!, Status = status };
         Assert.Equal(isUnadvertised, RoutedAddressRules.IsUnadvertised(cib, "a", "n1"));
-    }
-
-    [Theory]
-    [InlineData("vip")]
-    [InlineData("other")]
-    public void A_node_that_did_not_export_an_address_gets_only_one_that_is_stopped_anyway(string unexported)
-    {
-        const string File = """
-            cluster { name = t, properties.fencing-enabled = false }
-            nodes { n1.id = 1, n2.id = 2 }
-            resources.vip { agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp } }
-            constraints.location.there { rsc = vip, node = n1, score = INFINITY }
-            """;
-        var world = new PolicyWorld(0);
-        string After(string command) => world.Do(command, "") + world.Do("settle", "");
-        void Set(string node, string name, string value) => world.Apply(new CibChange.SetAttribute(node, name, value, false, ""));
-        world.Apply(new CibChange.SetConfiguration(ClusterFileReader.ReadText(File).Configuration!, File, null, ""));
-        After("join n1 n2");
-        Set("n1", RoutedAddressRules.SessionAttribute, "ipv4");
-        Set("n2", RoutedAddressRules.SessionAttribute, "ipv4");
-        Assert.Contains("start vip n2", After("attribute n1 standby on"), StringComparison.Ordinal);
-        Set("n1", RoutedAddressRules.UnexportedPrefix + unexported, "true");
-        Assert.DoesNotContain("stop vip", After("attribute n1 standby off"), StringComparison.Ordinal);
-        Assert.Matches("(?s)start vip n1(?!.*stop vip)", After("attribute n2 standby on"));
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class ReasonScriptTests : IDisposable
     private static readonly string[] s_elsewhere =
     [
         Cause.Move, Cause.Flapping, Cause.WaitsForAttribute, Cause.NodeAboutToReset, Cause.NodeNotUnfenced,
-        Cause.WaitsForBgp, Cause.NotSupported, Cause.None,
+        Cause.NotReady, Cause.NotSupported, Cause.None,
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("ha-reasons-").FullName;

@@ -30,7 +30,7 @@ public sealed partial class TidyTests
         ["Ha.Actors"] = ["Ha.Cib", "Ha.Policy", "Ha.Resources"],
         ["Ha.Engine"] = ["Ha.Actors"],
         ["Ha.History"] = [],
-        ["Ha.Simulation"] = ["Ha.Actors", "Ha.Api", "Ha.Engine", "Ha.Vrrp"],
+        ["Ha.Simulation"] = ["Ha.Actors", "Ha.Api", "Ha.Balancing", "Ha.Engine", "Ha.Vrrp"],
         ["Ha.Api"] = ["Ha.Actors", "Ha.Databases"],
         ["Ha.Cli"] = ["Ha.Api", "Ha.Simulation", "Ha.Vrrp"],
         ["Ha.Node"] =

@@ -168,6 +168,8 @@ public sealed class CibImportTests
         var configuration = ClusterFileReader.ReadText(result.Text).Configuration!;
         var (resources, operations) = (Show(configuration.ResourceDefaults), Show(configuration.OperationDefaults));
         Assert.Empty(result.Notes);
+        Assert.EndsWith("keep-retrying=false", resources, StringComparison.Ordinal);
+        resources = resources[..^"keep-retrying=false".Length].TrimEnd();
         Assert.Equal(expected, Show(configuration.Properties)
             + (resources.Length > 0 ? $"rsc: {resources}" : "") + (operations.Length > 0 ? $"op: {operations}" : ""));
     }

@@ -49,8 +49,8 @@ public static class CibImport
             Resources = resources.Resources,
             Templates = resources.Templates,
             Constraints = ConstraintSection.Known.Import(imported.Constraints, known, notes),
-            ResourceDefaults = ImportedValues.Of(
-                imported.ResourceDefaults, PropertyCatalog.Meta, "rsc-defaults", "resource defaults", notes),
+            ResourceDefaults = WithoutRetries(ImportedValues.Of(
+                imported.ResourceDefaults, PropertyCatalog.Meta, "rsc-defaults", "resource defaults", notes)),
             OperationDefaults = ImportedValues.Of(
                 imported.OperationDefaults, PropertyCatalog.Operation, "op-defaults", "operation defaults", notes),
             FencingLevels = LevelsOf(imported, known, notes),
@@ -76,6 +76,16 @@ public static class CibImport
                 .Any(known => known.Item1 == pair.Name.Replace('_', '-'))).ToValueList(),
         }).ToValueList(),
     };
+
+    // Pacemaker leaves a resource stopped when failures have banned it from every node.
+    private static ValueList<AttributeSet> WithoutRetries(ValueList<AttributeSet> defaults)
+    {
+        var setting = new NameValue("keep-retrying", "false");
+        var plain = defaults.FirstOrDefault(set => set is { Id: "rsc-defaults", Rule: null });
+        return defaults.FindFirst(setting.Name) is not null ? defaults
+            : plain is null ? [AttributeSet.Of("rsc-defaults", [setting]), .. defaults]
+            : [.. defaults.Select(set => set == plain ? set with { Values = set.Values.Add(setting) } : set)];
+    }
 
     private static ValueList<AttributeSet> Defaults(Configuration original, (string Option, string Name)[] names)
     {

@@ -21,6 +21,15 @@ internal sealed class ChangeFlags
         AllowMultipleArgumentsPerToken = true,
     };
 
+    public Option<string[]> Remove { get; } = new("--remove")
+    {
+        Description = "Allow the removal of this protected resource (repeatable)",
+        HelpName = "RESOURCE",
+    };
+
+    /// <summary>True for a command that replaces the configuration.</summary>
+    public bool CanRemove { get; init; }
+
     public void AddTo(Command command)
     {
         command.Add(DryRun);
@@ -29,5 +38,9 @@ internal sealed class ChangeFlags
         command.Add(Reason);
         command.Add(Yes);
         command.Add(Allow);
+        if (CanRemove)
+        {
+            command.Add(Remove);
+        }
     }
 }

@@ -4,8 +4,10 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Config;
+using Ha.Cli.Commands.Queries;
 using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -75,6 +77,11 @@ internal static class ChangeRun
             return call.Fail(ExitCode.NoQuorum, quorumError);
         }
 
+        if (ProtectedResources.Refusal(cib.Configuration, change, parsed.GetValue(flags.Remove) ?? []) is { } lost)
+        {
+            return call.Fail(ExitCode.Refused, lost);
+        }
+
         if (Guard(call, state, cib, isConfiguration ? request with { IsDryRun = false } : request, now) is { } refused)
         {
             return refused;
@@ -122,14 +129,20 @@ internal static class ChangeRun
 
         await WatchdogSuspension.Await(call, client, cib, change, cancel);
         return await Report(
-            call, reply, WaitOf(call, parsed, flags, mustWait), idle => OutcomeView.Failures(change, cib, idle, now),
-            cancel);
+            call, reply, WaitOf(call, parsed, flags, mustWait) + CheckTime(parsed, flags, cib, change),
+            idle => OutcomeView.Failures(change, cib, idle, now), cancel);
     }
 
     /// <summary>Returns how long a command waits until the cluster is idle, or null if it does not wait.</summary>
     public static TimeSpan? WaitOf(Invocation call, ParseResult parsed, ChangeFlags flags, bool mustWait = false) =>
         mustWait || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait))
             ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null;
+
+    // A start whose check does not pass takes its whole timeout, and the command should see how that ends.
+    private static TimeSpan CheckTime(ParseResult parsed, ChangeFlags flags, Cib cib, CibChange change) =>
+        Arguments.Duration(parsed.GetValue(flags.Wait)) is not null
+        || CheckAttributes.Of((change as CibChange.SetConfiguration)?.Configuration ?? cib.Configuration).IsEmpty
+            ? TimeSpan.Zero : s_defaultWait * 4;
 
     private static int ExitCodeOfFailure(CibReply state, CibChange change, ChangeReply reply) => change switch
     {
@@ -195,7 +208,8 @@ internal static class ChangeRun
             error = new ErrorReply
             {
                 Code = ExitCode.NotAchieved,
-                Text = $"The change was accepted, but {string.Join("; ", shown.Select(one => one.Text.TrimEnd('.')))}. Run 'ha why {first.Resource}' for details.",
+                Text = $"The change was accepted, but {string.Join("; ", shown.Select(one => one.Text.TrimEnd('.')))}. Run 'ha why {first.Resource}' for details."
+                    + (await LogsCommand.LastOutput(call, [first.Resource], cancel)).TrimEnd(),
             };
         }
 

@@ -1,6 +1,9 @@
 using System.CommandLine;
 using Ha.Api;
+using Ha.Api.Procedures;
 using Ha.Api.Records;
+using Ha.Api.Replies;
+using Ha.Cli.Commands.Procedures;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
@@ -17,10 +20,40 @@ internal static class RestartCommand
     {
         var name = Arguments.Name("resource", "The resource to restart");
         var flags = new ChangeFlags();
-        var command = new Command("restart", "Stop a resource and start it again") { name };
+        var rolling = new Option<bool>("--rolling") { Description = "Restart a clone on one node at a time, and stop at the first failure" };
+        var command = new Command("restart", "Stop a resource and start it again") { name, rolling };
         flags.AddTo(command);
-        command.SetAction((parsed, cancel) => Restart(parsed, flags, parsed.GetRequiredValue(name), cancel));
+        command.SetAction((parsed, cancel) => parsed.GetValue(rolling)
+            ? Roll(parsed, flags, parsed.GetRequiredValue(name), cancel)
+            : Restart(parsed, flags, parsed.GetRequiredValue(name), cancel));
         return command;
+    }
+
+    private static async Task<int> Roll(ParseResult parsed, ChangeFlags flags, string clone, CancellationToken cancel)
+    {
+        var key = $"{RollingRestart.Kind.Name}/{clone}";
+        if (parsed.InvocationConfiguration is ChangeInterceptor caught)
+        {
+            caught.Intercept(parsed, flags, null, _ => $"Start the procedure {key} instead.", (_, _) => new CibChange.CheckDigest());
+            return ExitCode.Ok;
+        }
+
+        var (call, request) =
+            (CommandRoot.InvocationOf(parsed), DatabaseProcedureCommands.RequestOf(parsed, flags, key));
+        var (answer, error) = await new ProcedureClient(call, cancel).Send(request);
+        if (answer is null)
+        {
+            return call.Fail(error!);
+        }
+
+        if (request.DryRun)
+        {
+            call.Print(answer, ReplyJson.Default.ProcedureAnswer, one => $"{one.Text} Nothing was changed.\n");
+            return ExitCode.Ok;
+        }
+
+        call.Note(answer.Text);
+        return await DatabaseProcedureCommands.Follow(call, answer, !parsed.GetValue(flags.NoWait), cancel);
     }
 
     private static async Task<int> Restart(

@@ -97,7 +97,7 @@ internal static class HistoryCommands
     private static Command Rollback()
     {
         var revision = new Argument<long>("revision") { Description = "The revision to restore, as listed by 'ha history'" };
-        var flags = new ChangeFlags();
+        var flags = new ChangeFlags { CanRemove = true };
         var command = new Command("rollback", "Restore an earlier revision of the configuration") { revision };
         flags.AddTo(command);
         command.SetAction(async (parsed, cancel) =>

@@ -109,6 +109,13 @@ internal static class CommandManual
             ("Explain the state of a resource", "ha why web"),
             ("Explain why the resource web does not run on n2", "ha why web --on n2"),
             ("Explain the state that the resource web had 20 minutes ago", "ha why web --at 20m")),
+        new("logs", Inspect, """
+            Shows the last lines of a resource's systemd unit from the journals of all reachable nodes, in time order.
+            For other resources, it shows the daemon's messages about them, which include the agent's error output. It
+            needs the operator role.
+            """,
+            ("Show why the resource web has failed", "ha logs web"),
+            ("Show 200 lines from one node", "ha logs web --node n2 --lines 200")),
         new("conditions", Inspect, """
             Lists everything that is wrong, with each consequence under its cause. A problem's key is the same in alerts
             and metrics. An acknowledged warning stays visible, but does not block 'ha node patch'.
@@ -166,7 +173,8 @@ internal static class CommandManual
             Stops a resource and starts it again. Resources that depend on it restart too. To restart a replicated
             database one node at a time, use 'ha db restart' instead.
             """,
-            ("Restart a resource", "ha restart web")),
+            ("Restart a resource", "ha restart web"),
+            ("Restart a clone without an outage", "ha restart web-clone --rolling")),
         new("move", Resources, """
             Moves a resource to another node. For a promotable clone it moves the promoted role (a switchover). Unlike
             Pacemaker's move, it leaves no location constraint behind. The command is therefore refused if the resource

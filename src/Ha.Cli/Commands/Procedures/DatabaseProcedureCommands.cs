@@ -28,18 +28,7 @@ internal static class DatabaseProcedureCommands
                 return code;
             }
 
-            var waits = !parsed.GetValue(flags.NoWait);
-            var client = new ProcedureClient(call, cancel) { CancelsOnInterrupt = true };
-            var (end, error) = await client.Follow(answer.Procedure, _ => !waits);
-            if (end is null)
-            {
-                return call.Fail(error!);
-            }
-
-            var reply = answer.Change! with { Text = waits ? end.Text : ProcedureClient.Continues(end.Key) };
-            call.Print(
-                reply with { Settled = waits ? true : null }, ReplyJson.Default.ChangeReply, one => $"{one.Text}\n");
-            return ExitCode.Ok;
+            return await Follow(call, answer, !parsed.GetValue(flags.NoWait), cancel);
         });
         return command;
     }
@@ -71,15 +60,33 @@ internal static class DatabaseProcedureCommands
         return command;
     }
 
+    public static ProcedureRequest RequestOf(ParseResult parsed, ChangeFlags flags, string key) => new(
+        ProcedureRequest.Start, key, parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes),
+        parsed.GetValue(flags.Reason), ProcedureClient.SecondsOf(Arguments.Duration(parsed.GetValue(flags.Wait))));
+
+    /// <summary>Follows a rolling restart, and prints its result.</summary>
+    public static async Task<int> Follow(Invocation call, ProcedureAnswer answer, bool waits, CancellationToken cancel)
+    {
+        var client = new ProcedureClient(call, cancel) { CancelsOnInterrupt = true };
+        var (end, error) = await client.Follow(answer.Procedure, _ => !waits);
+        if (end is null)
+        {
+            return call.Fail(error!);
+        }
+
+        var reply = answer.Change! with { Text = waits ? end.Text : ProcedureClient.Continues(end.Key) };
+        call.Print(
+            reply with { Settled = waits ? true : null }, ReplyJson.Default.ChangeReply, one => $"{one.Text}\n");
+        return ExitCode.Ok;
+    }
+
     // Returns no answer if the command ends here. A dry run prints the plan for the procedure's main change.
     private static async Task<(ProcedureAnswer? Answer, int Code)> Start(
         ParseResult parsed, ChangeFlags flags, string resource, string key, Func<DatabaseView, long, CibChange> main,
         CancellationToken cancel)
     {
         var call = CommandRoot.InvocationOf(parsed);
-        var request = new ProcedureRequest(
-            ProcedureRequest.Start, key, parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes),
-            parsed.GetValue(flags.Reason), ProcedureClient.SecondsOf(Arguments.Duration(parsed.GetValue(flags.Wait))));
+        var request = RequestOf(parsed, flags, key);
         var (answer, error) = await new ProcedureClient(call, cancel).Send(request);
         if (answer is null || (answer.NeedsYes && !request.Yes))
         {

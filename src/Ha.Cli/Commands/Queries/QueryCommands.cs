@@ -18,6 +18,7 @@ internal static class QueryCommands
     {
         root.Add(Status());
         root.Add(WhyCommand.Create());
+        root.Add(LogsCommand.Create());
         root.Add(Events());
         root.Add(Version());
     }
@@ -64,9 +65,11 @@ internal static class QueryCommands
                 return await Watch(call, status, wanted, cancel);
             }
 
+            var shown = StatusView.Filter(status, wanted);
+            var output = await LogsCommand.LastOutput(call, LogsCommand.FailingIn(shown), cancel);
             call.Print(
-                StatusView.Filter(status, wanted), ReplyJson.Default.StatusReply,
-                StatusText.Of, Painter(call, status.State));
+                shown, ReplyJson.Default.StatusReply, reply => StatusText.Of(reply) + output,
+                Painter(call, status.State));
             return parsed.GetValue(exitCode) ? StateCode(status) : ExitCode.Ok;
         });
         return command;

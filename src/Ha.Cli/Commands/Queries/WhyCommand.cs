@@ -65,7 +65,8 @@ internal static class WhyCommand
             return call.Fail(answer.Error!);
         }
 
-        call.Print(why, ReplyJson.Default.WhyReply, TextFor(call));
+        var output = await LogsCommand.LastOutput(call, at is null ? [why.Resource] : [], cancel);
+        call.Print(why, ReplyJson.Default.WhyReply, reply => TextFor(call)(reply) + output);
         return ExitCode.Ok;
     }
 

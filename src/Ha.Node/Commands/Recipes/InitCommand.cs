@@ -3,6 +3,8 @@ using System.Net;
 using Ha.Api;
 using Ha.Cli;
 using Ha.Cli.Commands.Config;
+using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands.HostChecks;
@@ -33,6 +35,11 @@ internal sealed class InitCommand
         Description = "Add this systemd unit, such as nginx, to the generated configuration as a resource (only for 'ha init service', 'haproxy', 'container', 'drbd' and 'shared-disk')",
     };
 
+    private readonly Option<ushort?> _port = new("--port") { Description = "Check the unit's service on this TCP port" };
+    private readonly Option<string?> _http = new("--http") { Description = "Check the unit's service by requesting this path, such as /healthz, on --port or port 80", HelpName = "PATH" };
+    private readonly Option<bool> _add = new("--add") { Description = "Add the service to the existing file, and keep everything else in it" };
+    private readonly Option<string?> _name = new("--name") { Description = "With --add, the name of the new resource (default: its unit or its recipe)" };
+
     private readonly Option<string[]> _parameters = new("--param")
     {
         Description = "Set a parameter of the generated database, virtual machine or storage resource, such as fstype=xfs (repeatable)",
@@ -61,7 +68,7 @@ internal sealed class InitCommand
         var command = new Command("init", "Create a commented cluster.conf for a common service")
         {
             init._recipe, init._address, init._unit, init._parameters, init._fence, init._fenceParameters, init._output,
-            init._dryRun,
+            init._port, init._http, init._add, init._name, init._dryRun,
         };
         command.SetAction(init.Run);
         return command;
@@ -128,6 +135,10 @@ internal sealed class InitCommand
             Witnesses = Witnesses.Of(cib.Configuration).Count,
             Address = parsed.GetValue(_address),
             Unit = parsed.GetValue(_unit),
+            Port = parsed.GetValue(_port),
+            HttpPath = parsed.GetValue(_http),
+            AddedName = !parsed.GetValue(_add) ? null
+                : parsed.GetValue(_name) ?? parsed.GetValue(_unit)?.Split('.')[0].Replace('@', '-') ?? recipe.Name,
             Parameters = recipe.Name == "postgresql" && !given.Exists(one => one.Name == "pgdata")
                 ? [.. WithPort(InstalledPostgres()), .. given] : given,
             Fence = parsed.GetValue(_fence),
@@ -170,6 +181,12 @@ internal sealed class InitCommand
                 $"--fence-param names the unknown node '{UserText.Printable(stray.Node!)}'. The nodes are {string.Join(", ", request.Nodes)}.",
             { Address: { } address } when !IsAddress(address) =>
                 $"--address '{UserText.Printable(address)}' is not an IP address. Use a form such as 10.0.0.100 or 10.0.0.100/24.",
+            { Port: 0 } => "--port must be from 1 to 65535.",
+            { HttpPath: { } path } when !path.StartsWith('/') || !HttpProbe.IsSafe(path) => "--http needs a path that starts with /, in ASCII and without spaces.",
+            { Unit: null, Recipe.HasUnit: false } and not { Port: null, HttpPath: null } => "--port and --http describe the check of a systemd unit, and this configuration has none.",
+            { AddedName: null } when parsed.GetValue(_name) is not null => "--name applies only with --add.",
+            { AddedName: not null, Recipe.IsStorage: true } => $"--add does not support storage. Print the recipe with 'ha init {request.Recipe.Name} --dry-run', and copy its resources.",
+            { AddedName: not null } and not { Fence: null, FenceParameters.Count: 0 } => "--add keeps the file's fencing, so it takes neither --fence nor --fence-param.",
             { Address: not null, Recipe.Name: "vm" } => "'ha init vm' does not take --address, because the guest keeps its own address when it moves.",
             { Unit: not null, Recipe: { HasUnit: false, Name: not ("drbd" or "shared-disk") } } =>
                 $"'ha init {request.Recipe.Name}' does not take --unit, because the cluster starts this resource without a systemd unit.",
@@ -202,17 +219,32 @@ internal sealed class InitCommand
         && (parts.Length == 1 || (parts[1].All(char.IsAsciiDigit) && byte.TryParse(parts[1], out var length)
             && length <= address.GetAddressBytes().Length * 8));
 
+    private static (string? Text, string Error) Added(string path, RecipeRequest request, RecipeDraft draft, Cib cib) =>
+        NameLookup.AllResources(cib.Configuration).Any(one => one.Id == request.AddedName)
+            ? (null, $"the cluster already has a resource {request.AddedName}. Choose another name with --name")
+        : RegularFile.Read(path, CibCodec.MaxChangeBytes, out var file) is [_, ..] error
+            ? (null, $"it cannot be read ({error}). Get the cluster's configuration with 'ha config show --out {path}'")
+        : RecipeAddition.To(file!.Bytes, request, draft);
+
     private int Write(Invocation call, ParseResult parsed, RecipeRequest request, Cib cib, NodeSettings settings)
     {
         var (draft, path) = (new RecipeDraft(), parsed.GetValue(_output) ?? ClusterFileInput.DefaultPath);
-        var (text, isDryRun) = (RecipeFile.Of(request, draft), parsed.GetValue(_dryRun));
+        var (isDryRun, isNew) = (parsed.GetValue(_dryRun), request.AddedName is null);
+        var (text, refusal) = isNew ? (RecipeFile.Of(request, draft), "") : Added(path, request, draft, cib);
+        if (text is null)
+        {
+            return call.Fail(ExitCode.Refused, $"Cannot add the service to {path}, because {refusal}.");
+        }
+
         var secrets = settings.OpenSecrets();
         draft.Steps.AddRange(draft.Secrets.Where(name => secrets.Find($"secret://{name}", out _).Length > 0)
             .Select(name => $"Run 'ha secret set {name}' to store a password. In {path}, the parameter that is set to secret://{name} uses that password."));
         var argument = path == ClusterFileInput.DefaultPath ? "" : $" {path}";
-        var test = request.Recipe.Test.Replace("ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal);
+        var test = request.Recipe.Test.Replace(
+            "ADDRESS", request.Address?.Split('/')[0] ?? "ADDRESS", StringComparison.Ordinal)
+            .Replace("PORT", request.Port is { } port ? $"{port}" : "PORT", StringComparison.Ordinal);
         draft.Steps.Add($"Run 'ha apply{argument}'. It checks the file and shows the changes."
-            + (cib.Configuration.Resources.IsEmpty ? "" : " Applying the file replaces the cluster's current resources with those in the file."));
+            + (cib.Configuration.Resources.IsEmpty || !isNew ? "" : " Applying the file replaces the cluster's current resources with those in the file. To keep them, use 'ha init --add' instead."));
         if (request.Recipe.IsStorage)
         {
             draft.Steps.Add("On every node, get a copy of the applied configuration with 'ha config show --out current.conf', and run 'ha check current.conf'. "
@@ -220,7 +252,7 @@ internal sealed class InitCommand
                 + "Disable each such mount or activation, because only the cluster may activate that storage.");
         }
 
-        if (request.Fence is not ("none" or "watchdog"))
+        if (isNew && request.Fence is not ("none" or "watchdog"))
         {
             draft.Steps.Add("Run 'ha fence test' on every node. It checks the fence devices and switches nothing off.");
         }
@@ -229,7 +261,7 @@ internal sealed class InitCommand
             ? "To test a switchover, move the resource named 'storage' with 'ha move storage --yes --wait', and check that the file system is mounted on the other node."
             : $"Run 'ha test failover {test}' to measure the outage of a failover. "
                 + $"While it runs, power off the node that {(request.Recipe.Name == "vm" ? "runs the guest" : "has the virtual IP")}, or put that node in standby with 'ha node drain'.");
-        if (request.Fence != "none" && request.Nodes.Count + request.Witnesses == 2)
+        if (isNew && request.Fence != "none" && request.Nodes.Count + request.Witnesses == 2)
         {
             draft.Steps.Add(FencingAdvice.ForTwoNodes);
         }
@@ -242,7 +274,10 @@ internal sealed class InitCommand
                 return call.Fail(ExitCode.Failed, $"Cannot write {path}: {error}");
             }
 
-            OutdatedFile.Record(call, path, cib.Revision);
+            if (isNew)
+            {
+                OutdatedFile.Record(call, path, cib.Revision);
+            }
         }
 
         var steps = "Next steps:\n" + string.Concat(draft.Steps.Select((step, index) => $"{index + 1,2}. {step}\n"));

@@ -88,6 +88,15 @@ internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyLis
     /// <summary>The systemd unit; null if it was not given.</summary>
     public string? Unit { get; init; }
 
+    /// <summary>The port of the unit's check; null if it was not given.</summary>
+    public ushort? Port { get; init; }
+
+    /// <summary>The path of the unit's HTTP check; null if it was not given.</summary>
+    public string? HttpPath { get; init; }
+
+    /// <summary>The name of a service that is added to an existing file; null for a new file.</summary>
+    public string? AddedName { get; init; }
+
     /// <summary>Parameters of the resource agent.</summary>
     public IReadOnlyList<RecipeParameter> Parameters { get; init; } = [];
 
@@ -99,6 +108,9 @@ internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyLis
 
     /// <summary>Parameters of the fence agent.</summary>
     public IReadOnlyList<RecipeParameter> FenceParameters { get; init; } = [];
+
+    /// <summary>Returns the ID of a virtual IP, a group or a constraint.</summary>
+    public string IdOf(string part) => AddedName is null ? part : $"{AddedName}-{part}";
 
     /// <summary>Returns the last value of one of the <see cref="Parameters"/>; null if it was not given.</summary>
     public string? Parameter(string name) => Parameters.LastOrDefault(one => one.Name == name)?.Value;

@@ -6,24 +6,19 @@ namespace Ha.Node.Commands.Recipes;
 /// <summary>Generates the commented cluster.conf of a recipe.</summary>
 internal static class RecipeFile
 {
+    /// <summary>The line for a resource that holds data.</summary>
+    public const string Protection = "meta.protected = true   # 'ha apply' removes this resource only with --remove.";
+
     /// <summary>Returns the file's text, and adds to <paramref name="draft"/> what it still needs.</summary>
     public static string Of(RecipeRequest request, RecipeDraft draft)
     {
         var recipe = request.Recipe;
-        var unit = request.Unit ?? (recipe.Name == "haproxy" ? "haproxy" : null);
-        var resources = recipe.Name switch
-        {
-            "haproxy" => Haproxy(request, unit, draft),
-            "service" or "container" => Service(request, unit, draft),
-            "vm" => VirtualMachine(request, draft),
-            _ when recipe.IsStorage => StorageRecipes.Of(request, draft),
-            _ => Database(request, draft),
-        };
+        var resources = Resources(request, draft);
         var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
-            ? "# Do not set migration-threshold. The agent refuses to promote a healthy replica that may lack the latest writes. Each refusal counts as a failure, so a threshold could stop that replica."
+            ? "# No migration-threshold: the agent refuses to promote a replica that may lack the latest writes, and each refusal counts as a failure."
             : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft);
-        draft.Steps.AddRange(recipe.Steps.Select(step => step.Replace("UNIT", unit ?? "UNIT", StringComparison.Ordinal)));
+        draft.Steps.AddRange(Steps(request));
         return $$"""
             # {{recipe.Summary}}.
             # Created by 'ha init {{recipe.Name}}'. Run 'ha check' to validate this file, and 'ha apply' to use it.
@@ -48,6 +43,35 @@ internal static class RecipeFile
             """;
     }
 
+    /// <summary>Returns the sections that define the service.</summary>
+    public static string Resources(RecipeRequest request, RecipeDraft draft) => request.Recipe.Name switch
+    {
+        "haproxy" => Haproxy(request, request.AddedName ?? "haproxy", draft),
+        "service" or "container" => Service(request, request.AddedName ?? "app", draft),
+        "vm" => VirtualMachine(request, draft),
+        _ when request.Recipe.IsStorage => StorageRecipes.Of(request, draft),
+        _ => Database(request, request.AddedName ?? "db", request.IdOf("vip"), draft),
+    };
+
+    public static IEnumerable<string> Steps(RecipeRequest request) =>
+        request.Recipe.Steps.Select(step => step.Replace("UNIT", UnitOf(request) ?? "UNIT", StringComparison.Ordinal));
+
+    private static string? UnitOf(RecipeRequest request) =>
+        request.Unit ?? (request.Recipe.Name == "haproxy" ? "haproxy" : null);
+
+    private static string Check(string id, RecipeRequest request, RecipeDraft draft)
+    {
+        if (request is { Port: null, HttpPath: null })
+        {
+            draft.Steps.Add($"Complete the commented 'check' of {id}, or use 'ha init' with --port PORT and --http PATH. Without a check, a hung service counts as working.");
+            return "# check { http = \"/\", port = 8080 }";
+        }
+
+        return request.HttpPath is { } path
+            ? $"check {{ http = {RecipeDraft.Quoted(path)}, port = {request.Port ?? 80} }}"
+            : $"check {{ tcp = {request.Port} }}   # A hung process still accepts connections, so prefer http or command.";
+    }
+
     private static string Nodes(RecipeRequest request) => request.ListedNodes.Count == 0
         ? $"# The cluster already knows its nodes ({string.Join(", ", request.Nodes)}), so this file needs no nodes section."
         : "# The nodes, with the same names as in corosync.conf.\nnodes {\n" + string.Concat(request.ListedNodes.Select(node =>
@@ -62,7 +86,7 @@ internal static class RecipeFile
         var address = draft.Value(parts?[0], "the virtual IP, an unused address in the nodes' network", "--address IP");
         return $$"""
               # The address that clients connect to. It is added to the interface that is in the same network.
-              vip {
+              {{request.IdOf("vip")}} {
                 agent = "ha:vip"
                 params { ip = {{address}}{{(parts is [_, var length] ? $", cidr_netmask = {length}" : "")}} }
                 op.monitor { interval = 10s }
@@ -71,36 +95,40 @@ internal static class RecipeFile
     }
 
     /// <summary>Returns a resource that runs a systemd unit.</summary>
-    public static string Unit(string id, string? unit, RecipeDraft draft) => $$"""
+    public static string Unit(string id, RecipeRequest request, RecipeDraft draft) => $$"""
           {{id}} {
-            agent = {{draft.Value(unit is null ? null : $"systemd:{unit}", "\"systemd:UNIT\", where UNIT is the service's systemd unit", "--unit UNIT")}}
+            agent = {{draft.Value(UnitOf(request) is { } unit ? $"systemd:{unit}" : null, "\"systemd:UNIT\", where UNIT is the service's systemd unit", "--unit UNIT")}}
             op.monitor { interval = 10s }    # Start and stop take their timeouts from the unit.
+            meta.multiple-active = stop_unexpected   # If a probe finds a second copy, stop only that one.
+
+            # A start ends when the check passes. After three failures in a row, the service is restarted.
+            {{Check(id, request, draft)}}
           }
         """;
 
-    private static string Service(RecipeRequest request, string? unit, RecipeDraft draft) => $$"""
+    private static string Service(RecipeRequest request, string id, RecipeDraft draft) => $$"""
         resources {
         {{VirtualIp(request, draft)}}
 
-        {{Unit("app", unit, draft)}}
+        {{Unit(id, request, draft)}}
         }
 
         # The members of a group run on the same node. They start in this order and stop in reverse.
-        groups.service { members = [vip, app] }
+        groups.{{request.IdOf("service")}} { members = [{{request.IdOf("vip")}}, {{id}}] }
         """;
 
-    private static string Haproxy(RecipeRequest request, string? unit, RecipeDraft draft) => $$"""
+    private static string Haproxy(RecipeRequest request, string id, RecipeDraft draft) => $$"""
         resources {
         {{VirtualIp(request, draft)}}
 
-        {{Unit("haproxy", unit, draft)}}
+        {{Unit(id, request, draft)}}
         }
 
         # HAProxy runs on every node, so a failover only has to move the address.
-        clones.haproxy-clone { of = haproxy }
+        clones.{{id}}-clone { of = {{id}} }
 
         constraints.colocation {
-          vip-with-haproxy { rsc = vip, with-rsc = haproxy-clone, score = INFINITY }
+          vip-with-{{id}} { rsc = {{request.IdOf("vip")}}, with-rsc = {{id}}-clone, score = INFINITY }
         }
         """;
 
@@ -111,7 +139,7 @@ internal static class RecipeFile
         return $$"""
             resources {
               # Run 'ha agent describe VirtualDomain' for all parameters.
-              guest {
+              {{request.AddedName ?? "guest"}} {
                 agent = "ocf:heartbeat:VirtualDomain"
                 params {
             {{Parameters(values, "the guest's XML file", request, draft)}}
@@ -129,13 +157,14 @@ internal static class RecipeFile
             """;
     }
 
-    private static string Database(RecipeRequest request, RecipeDraft draft) => $$"""
+    private static string Database(RecipeRequest request, string id, string vip, RecipeDraft draft) => $$"""
         resources {
         {{VirtualIp(request, draft)}}
 
           # Run 'ha agent describe ha:{{request.Recipe.Name}}' for all parameters.
-          db {
+          {{id}} {
             agent = "ha:{{request.Recipe.Name}}"
+            {{Protection}}
             params {
         {{DatabaseParameters(request, draft)}}
             }
@@ -151,23 +180,23 @@ internal static class RecipeFile
         }
 
         # The database runs on every node. One instance is promoted to primary, and the others replicate from it.
-        clones.db-clone {
-          of = db
+        clones.{{id}}-clone {
+          of = {{id}}
           meta { promotable = true, promoted-max = 1, interleave = true }
         }
 
         constraints {
           colocation {
-            vip-with-primary { rsc = vip, with-rsc = db-clone, with-rsc-role = Promoted, score = INFINITY }
+            {{vip}}-with-primary { rsc = {{vip}}, with-rsc = {{id}}-clone, with-rsc-role = Promoted, score = INFINITY }
           }
           # The address is added after the promotion. It is removed after the demotion, so that clients see their
           # connections close.
           order {
-            promote-then-vip {
-              first = db-clone, first-action = promote, then = vip, then-action = start, symmetrical = false
+            promote-then-{{vip}} {
+              first = {{id}}-clone, first-action = promote, then = {{vip}}, then-action = start, symmetrical = false
             }
-            demote-then-vip {
-              first = db-clone, first-action = demote, then = vip, then-action = stop, symmetrical = false
+            demote-then-{{vip}} {
+              first = {{id}}-clone, first-action = demote, then = {{vip}}, then-action = stop, symmetrical = false
               kind = Optional
             }
           }

@@ -60,7 +60,7 @@ internal static class StorageRecipes
 
         if (request.Unit is not null)
         {
-            members.Add(("app", RecipeFile.Unit("app", request.Unit, draft)));
+            members.Add(("app", RecipeFile.Unit("app", request, draft)));
         }
 
         draft.Steps.AddRange(Preparations(request, directory ?? "DIRECTORY"));
@@ -98,6 +98,7 @@ internal static class StorageRecipes
     private static string Drbd(RecipeRequest request) => $$"""
           drbd {
             agent = "ocf:linbit:drbd"
+            {{RecipeFile.Protection}}
             params { drbd_resource = {{RecipeDraft.Quoted(request.Parameter("drbd_resource") ?? DefaultDrbdResource)}} }
             op {
               start { timeout = 240s }
@@ -134,6 +135,7 @@ internal static class StorageRecipes
           # LVM records the owner of the volume group on the disk, and other hosts refuse to activate it.
           volume {
             agent = "ocf:heartbeat:LVM-activate"
+            {{RecipeFile.Protection}}
             params { vgname = {{draft.Value(request.Parameter("vgname"), "the volume group on the shared disk", "--param vgname=NAME")}}, vg_access_mode = system_id }
             op { start { timeout = 120s }, stop { timeout = 120s }, monitor { interval = 30s, timeout = 90s } }
           }
@@ -150,6 +152,7 @@ internal static class StorageRecipes
               # Do not list this file system in /etc/fstab. A stop kills the processes that still use it.
               files {
                 agent = "ocf:heartbeat:Filesystem"
+                {{RecipeFile.Protection}}
                 params { device = {{device}}, directory = {{draft.Value(directory, "the mount point", "--param directory=PATH")}}, fstype = {{RecipeDraft.Quoted(request.Parameter("fstype") ?? "ext4")}} }
                 op { start { timeout = 120s }, stop { timeout = 120s }, monitor { interval = 30s, timeout = 90s } }
               }

@@ -2,6 +2,7 @@
 
 import { placeOf } from './command.js';
 import { h } from './dom.js';
+import { logs } from './logs.js';
 import { ask, status } from './node.js';
 import { clock, day, span } from './words.js';
 
@@ -53,11 +54,20 @@ export async function details(name) {
   const isNode = Boolean(findNode(name));
   try {
     const reply = await ask(`/v1/${isNode ? 'nodes' : 'resources'}/${encodeURIComponent(name)}`);
-    return [isNode ? ofNode(reply) : ofResource(reply), failCounts(reply.failCounts)].flat(2).filter(Boolean);
+    const own = isNode ? ofNode(reply) : [failover(findResource(name) ?? {}), logs(name), ...ofResource(reply)];
+    return [own, failCounts(reply.failCounts)].flat(2).filter(Boolean);
   } catch (error) {
     // A resource that was removed from the configuration can still be running.
     return error.code === 404 ? [] : [h('p', { class: 'well bad' }, error.message)];
   }
+}
+
+function failover({ canFailOverTo, notReadyOn, check }) {
+  return section('Failover', [
+    canFailOverTo && ['Can fail over to', canFailOverTo.join(', ') || 'no node'],
+    notReadyOn && ['Not ready on', notReadyOn.join(', ')],
+    check && ['Check', check === 'none' ? 'none, so a hang goes unnoticed' : check.replace('-', ' ')],
+  ]);
 }
 
 function ofResource(reply) {

@@ -127,7 +127,7 @@ export class Picture {
     const since = this.#since(resource);
     const key = JSON.stringify([
       resource.state, resource.on, resource.promotedOn, resource.cause, since, depth, isClosed, resource.members.length,
-      places.size, resource.stale, resource.down,
+      places.size, resource.stale, resource.down, resource.notReadyOn,
     ]);
     const known = this.#rows.get(id);
     if (known?.key === key) {
@@ -182,6 +182,7 @@ export class Picture {
   // A chip that is there already goes to its new place, so that a move is seen.
   #chips({ track, resource }, look, places) {
     const on = resource.on.filter(node => places.has(node));
+    track.querySelectorAll('.unready').forEach(chip => chip.remove());
     while (track.children.length > on.length) {
       track.lastChild.remove();
     }
@@ -192,5 +193,9 @@ export class Picture {
       chip.style.setProperty('--at', places.get(node));
       chip.replaceChildren(icon(isPromoted ? 'star' : look.tone === 'good' ? 'check' : look.icon));
     });
+    for (const node of (resource.notReadyOn ?? []).filter(name => places.has(name) && !on.includes(name))) {
+      const chip = h('i', { class: 'chip unready', title: `${node} is not ready` }, icon('barred'));
+      track.appendChild(chip).style.setProperty('--at', places.get(node));
+    }
   }
 }

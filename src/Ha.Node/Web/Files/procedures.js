@@ -6,7 +6,8 @@ import { done, lacks } from './outcome.js';
 
 /** @typedef {{ key: string, state: string, text: string, startedBy: string }} Procedure */
 /** @typedef {{ resource: string, node: string, role: string }} Server */
-/** @typedef {{ procedures?: Procedure[], databases?: Server[], nodes: { name: string }[], conditions: { code: string, subject: string }[] }} Status */
+/** @typedef {{ id: string, kind: string, members: { id: string }[] }} Resource */
+/** @typedef {{ resources: Resource[], procedures?: Procedure[], databases?: Server[], nodes: { name: string }[], conditions: { code: string, subject: string }[] }} Status */
 /** @typedef {{ text: string, warning: string, needsYes: boolean, change: object }} Answer */
 
 /** @param {string} key */
@@ -41,6 +42,9 @@ function choicesOf(status) {
       [`start db-restart/${id}`, `Restart the servers of ${id} one at a time`],
       ...nodes.map((node) => [`start db-reclone/${id}/${node}`, `Rebuild the replica of ${id} on ${node}`]),
     ]),
+    ...status.resources
+      .filter((one) => one.kind === 'clone' && !databases.includes(one.members[0].id))
+      .map(({ id }) => [`start rolling-restart/${id}`, `Restart ${id} on one node at a time`]),
     ['start cluster-stop', 'Stop the whole cluster'],
     ...nodes.map((node) => [`start cluster-leave/${node}`, `Remove ${node} from the cluster`]),
   ];

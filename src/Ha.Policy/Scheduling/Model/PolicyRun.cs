@@ -32,6 +32,9 @@ internal sealed class PolicyRun
     /// only when no action is in progress.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>The node and Unix time of the next attempt, for the resources that are banned everywhere.</summary>
+    public Dictionary<string, (string Node, long At)> NextAttempts { get; } = new(StringComparer.Ordinal);
+
     /// <summary>All nodes, including remote and guest nodes, by <see cref="PolicyNode.Index"/>. The list is complete
     /// before any score table is created.</summary>
     public List<PolicyNode> Nodes { get; } = [];

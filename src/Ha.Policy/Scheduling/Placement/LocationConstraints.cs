@@ -18,6 +18,9 @@ internal static class LocationConstraints
     /// <summary>The ID prefix of the generated bans that move a flapping resource to another node.</summary>
     public const string FlappingPrefix = "flapping:";
 
+    /// <summary>The ID prefix of the generated bans from nodes that are not ready.</summary>
+    public const string NotReadyPrefix = "not-ready:";
+
     public static void Unpack(PolicyRun run, LocationConstraint location)
     {
         if (location.Resource is { } id)
@@ -189,6 +192,7 @@ internal static class LocationConstraints
         Discovery = discovery,
         Origin = origin,
         Code = id.StartsWith(MovePrefix, StringComparison.Ordinal) ? Cause.Move
+            : id.StartsWith(NotReadyPrefix, StringComparison.Ordinal) ? Cause.NotReady
             : id.StartsWith(FlappingPrefix, StringComparison.Ordinal) ? Cause.Flapping : Cause.Location,
 
         // A constraint for the role Started or Unpromoted applies to all roles, because an instance passes through
@@ -244,6 +248,7 @@ internal static class LocationConstraints
         {
             Cause.Flapping =>
                 $"{location.Resource.Id} kept failing soon after starting on {node.Name}, so it is banned there as flapping (see flapping-window; run 'ha cleanup {location.Resource.Id}' to lift the ban)",
+            Cause.NotReady => $"{node.Name} is not ready for {location.Resource.Id}, or has only just become ready",
             Cause.Move => $"a move {(score < 0 ? "away from" : "to")} {node.Name} was requested",
             _ => $"location constraint {location.Id}{LeftoverNote(location.Id)} {effect}",
         };

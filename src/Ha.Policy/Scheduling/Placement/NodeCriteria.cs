@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Readiness;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
@@ -9,6 +10,9 @@ namespace Ha.Policy.Scheduling.Placement;
 /// location constraints, stickiness, migration thresholds and exclusive discovery.</summary>
 internal static class NodeCriteria
 {
+    /// <summary>With a resource's ID, the generated node attribute that suspends its migration-threshold.</summary>
+    public const string RetryPrefix = "#retry-";
+
     public static void Apply(PolicyRun run)
     {
         if (run.Options.IsShutdownLock)
@@ -56,7 +60,7 @@ internal static class NodeCriteria
         }
 
         var count = FailCounts.Of(run, resource, node, isEffective: true, withLaunched: true).Count;
-        if (count <= 0)
+        if (count <= 0 || node.Attribute(RetryPrefix + resource.HistoryId) is not null)
         {
             return false;
         }
@@ -83,7 +87,8 @@ internal static class NodeCriteria
 
         // Shutdown locks never apply to fence devices or to the connections of remote nodes. A guest node's connection
         // is locked, because it stays with its locked container.
-        if (!resource.IsPrimitive || resource.IsFencingDevice || resource.RemoteNode is { IsGuest: false })
+        if (!resource.IsPrimitive || resource.IsFencingDevice || resource.RemoteNode is { IsGuest: false }
+            || (run.IsLive && ServiceSet.FollowsPromotable(run.Cib.Configuration, resource.Id)))
         {
             return;
         }

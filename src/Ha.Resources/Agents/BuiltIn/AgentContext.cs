@@ -25,9 +25,8 @@ public sealed record AgentContext
     /// <summary>Clears a resource's fail counts on this node, and returns false if that must be repeated.</summary>
     public Func<string, Task<bool>> ClearFailures { get; init; } = static _ => Task.FromResult(true);
 
-    /// <summary>Returns why a failure of a resource on this node would not lead to a complete failover; null if it
-    /// would. Each call runs the scheduler.</summary>
-    public Func<string, string?> FailoverObstacle { get; init; } = static _ => null;
+    /// <summary>Publishes a resource's readiness, so that it precedes the result of the current operation.</summary>
+    public Func<string, Task> PublishReadiness { get; init; } = static _ => Task.CompletedTask;
 
     /// <summary>Returns the addresses that the nodes use for cluster communication.</summary>
     public required Func<IReadOnlyCollection<IPAddress>> RingAddresses { get; init; }

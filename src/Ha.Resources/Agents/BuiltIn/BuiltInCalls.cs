@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.Resources.Readiness;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
@@ -20,6 +22,11 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
     /// <summary>Returns the agent of the given class, or null if there is none.</summary>
     public T? Find<T>()
         where T : class => agents.Values.OfType<T>().FirstOrDefault();
+
+    /// <inheritdoc cref="IServiceProbes.Observe"/>
+    public Observation Observe(Primitive primitive, Configuration configuration) =>
+        (agents.GetValueOrDefault(primitive.Agent!.Type) as IReadinessSource)?.Observe(primitive, configuration)
+        ?? new Observation(ResourceReadiness.Ready);
 
     /// <summary>Disposes the agents. The services that they started keep running, and the next daemon process adopts
     /// them.</summary>

@@ -20,6 +20,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
 
     private readonly SystemdBus _bus = new(runDirectory);
     private readonly UnitWatch _watch = new();
+    private readonly UnitWatch _startWatch = new(awaitsStart: true);
 
     /// <summary>Returns true if a resource is unmanaged or in maintenance mode, in which case a probe must have no side
     /// effects. By default all resources count as unmanaged.</summary>
@@ -34,6 +35,13 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
     public Action<string> OnUnitChanged
     {
         set => _watch.OnUnitChanged = value;
+    }
+
+    /// <summary>Called with a resource's ID when its stopped unit is started outside the cluster. It must not
+    /// block.</summary>
+    public Action<string> OnUnitStarted
+    {
+        set => _startWatch.OnUnitChanged = value;
     }
 
     /// <inheritdoc/>
@@ -71,6 +79,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         if (request.Action != OperationName.Monitor)
         {
             _watch.Unwatch(request.ResourceId);
+            _startWatch.Unwatch(request.ResourceId);
         }
 
         var run = new UnitRun(_bus, runDirectory, request.Action, unit, keepStopped, limit.Token)
@@ -81,10 +90,11 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         };
         var answer = await RunWithRetry(run, limit.Token);
         cancel.ThrowIfCancellationRequested();
-        if (answer is { ExitCode: 0 } && request.Action is not (OperationName.Stop or "validate-all")
+        if (answer is { ExitCode: 0 } && request.Action != "validate-all"
             && await _bus.Connect(limit.Token) is { Connection: { } connection })
         {
-            _watch.Watch(request.ResourceId, run.Path, connection);
+            (request.Action == OperationName.Stop ? _startWatch : _watch)
+                .Watch(request.ResourceId, run.Path, connection);
         }
 
         var took = Stopwatch.GetElapsedTime(start);
@@ -156,6 +166,22 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
 
     /// <summary>Closes the connection to systemd.</summary>
     public void Dispose() => _bus.Dispose();
+
+    /// <summary>Reads a resource's unit, and watches it for a start. Returns null if systemd does not answer.</summary>
+    internal async Task<UnitFacts?> Inspect(string resource, string type, TimeSpan timeout)
+    {
+        using var limit = new CancellationTokenSource(timeout);
+        if (!_bus.IsAvailable || UnitNames.Normalize(type) is not { } named
+            || await _bus.Connect(limit.Token) is not { Connection: { } connection }
+            || await UnitLookup.Find(_bus, connection, named, limit.Token)
+                is not UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) })
+        {
+            return null;
+        }
+
+        _startWatch.Watch(resource, path, connection);
+        return await _bus.ReadFacts(connection, name, path, limit.Token);
+    }
 
     // A probe waits for a start or stop that an earlier daemon has left running.
     private static string[] JobsAwaitedBy(AgentRequest request) => request switch

@@ -176,6 +176,15 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
             is UnitReply<Dictionary<string, DbusValue>>.Answered all
             ? UnitTimeouts.Of(all.Value) : UnitTimeouts.None;
 
+    /// <summary>Returns a unit's state with the properties of its type, or null if a query fails.</summary>
+    public async Task<UnitFacts?> ReadFacts(
+        DbusConnection connection, string unit, string path, CancellationToken cancel) =>
+        await GetAllProperties(connection, path, UnitInterface, cancel)
+            is UnitReply<Dictionary<string, DbusValue>>.Answered all
+        && await GetAllProperties(connection, path, UnitNames.InterfaceOf(unit), cancel)
+            is UnitReply<Dictionary<string, DbusValue>>.Answered own
+            ? new UnitFacts(StateOf(unit, all.Value), own.Value) : null;
+
     /// <summary>Returns systemd's unit search path in order of precedence, or an empty list if the query
     /// fails.</summary>
     public async Task<ValueList<string>> UnitSearchPath(DbusConnection connection, CancellationToken cancel) =>
@@ -393,6 +402,7 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         HasJob = all.GetValueOrDefault("Job") is DbusValue.Structure { Fields: [DbusValue.Number { Bits: > 0 }, ..] },
         ConditionHeld = all.GetValueOrDefault("ConditionResult") is not DbusValue.Number { Bits: 0 }
             || all.GetValueOrDefault("ConditionTimestamp") is DbusValue.Number { Bits: 0 },
+        FragmentPath = TextOf(all, "FragmentPath"),
         DropIns = TextsOf(all, "DropInPaths"),
         Triggers = TextsOf(all, "TriggeredBy"),
         WantedBy = TextsOf(all, "WantedBy").Concat(TextsOf(all, "RequiredBy")).ToValueList(),

@@ -17,6 +17,9 @@ internal static class UnitDropIn
     public static string PathOf(string runDirectory, string unit) =>
         Path.Combine(runDirectory, "systemd/system", unit + ".d", FileName);
 
+    /// <summary>True if the path is that of such a drop-in.</summary>
+    public static bool IsOwn(string path) => Path.GetFileName(path) == FileName;
+
     /// <summary>Returns the contents of a unit's drop-in file.</summary>
     public static string TextOf(string unit) =>
         $"# ha writes this file while the cluster runs this unit, and removes it afterward.\n[Unit]\nBefore={ResourcesTarget}\n"

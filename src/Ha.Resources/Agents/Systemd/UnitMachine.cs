@@ -165,7 +165,7 @@ internal static class UnitMachine
         ? new UnitStep.Answer(OcfExit.Ok, "")
         : new UnitStep.AwaitLeftovers(NeedsSignal: unit.Result != "timeout");
 
-    private static UnitStep.Answer? CheckInstalled(UnitState unit) => unit.Load switch
+    public static UnitStep.Answer? CheckInstalled(UnitState unit) => unit.Load switch
     {
         "not-found" => new UnitStep.Answer(
             OcfExit.NotInstalled, $"unit {unit.Name} does not exist on this node; install the package that provides it"),

@@ -52,6 +52,9 @@ internal sealed record UnitState
     /// <summary>The units that start after this unit, and so stop before it.</summary>
     public ValueList<string> Before { get; init; }
 
+    /// <summary>The path of the unit file; empty if there is none.</summary>
+    public string FragmentPath { get; init; } = "";
+
     /// <summary>The paths of the drop-in files that systemd has loaded for this unit.</summary>
     public ValueList<string> DropIns { get; init; }
 }

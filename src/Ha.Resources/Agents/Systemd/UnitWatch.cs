@@ -6,7 +6,8 @@ namespace Ha.Resources.Agents.Systemd;
 /// <summary>Detects through D-Bus signals when a running unit stops being active. Such an event is not treated as a
 /// failure; it only makes a monitor run at once. Each watch fires once, and is set up again after a monitor has found
 /// the unit running.</summary>
-internal sealed class UnitWatch
+/// <param name="awaitsStart">True to detect the opposite: that a stopped unit is started.</param>
+internal sealed class UnitWatch(bool awaitsStart = false)
 {
     // Maps a unit's D-Bus object path to its resource ID.
     private readonly ConcurrentDictionary<string, string> _resources = new(StringComparer.Ordinal);
@@ -63,13 +64,16 @@ internal sealed class UnitWatch
             && _resources.ContainsKey(signal.Path)
             && changed.Items.OfType<DbusValue.Entry>().Any(entry =>
                 entry is { Key: DbusValue.Text { Value: "ActiveState" } } && entry.Content.Unwrap()
-                    is DbusValue.Text { Value: not ("active" or "reloading" or "refreshing") }))
+                    is DbusValue.Text { Value: var state } && IsAwaited(state)))
         {
             Notify(signal.Path);
         }
 
         return false;
     }
+
+    private bool IsAwaited(string state) =>
+        awaitsStart ? state is "active" or "activating" : state is not ("active" or "reloading" or "refreshing");
 
     private void Notify(string path)
     {

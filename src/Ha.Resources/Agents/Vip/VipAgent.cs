@@ -6,9 +6,11 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Resources.Linux.Rtnetlink;
+using Ha.Resources.Readiness;
 
 namespace Ha.Resources.Agents.Vip;
 
@@ -17,7 +19,8 @@ namespace Ha.Resources.Agents.Vip;
 /// the daemon stays down. The lease is long enough to survive a daemon restart.</summary>
 /// <param name="ringAddresses">Returns the addresses that the nodes use for cluster communication; null if they are
 /// unknown.</param>
-public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses = null) : IResourceAgents, IDisposable
+public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses = null)
+    : IResourceAgents, IReadinessSource, IDisposable
 {
     /// <summary>The default and longest time after which the kernel removes a virtual IP that is not renewed.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(120);
@@ -72,7 +75,7 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
             IsUnplugged = around.IsUnplugged,
             Routed = new RoutedAddresses(around.Facts, around.Committed, around.Time, new RoutingDaemon())
             {
-                FailoverObstacle = around.FailoverObstacle,
+                PublishReadiness = around.PublishReadiness,
             },
         },
         CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip") + VipFileChecks.Check,
@@ -128,6 +131,33 @@ public sealed class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringAddresses
 
         var status = code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done;
         return new AgentResult(status, code, reason, Stopwatch.GetElapsedTime(start));
+    }
+
+    /// <inheritdoc/>
+    public Observation Observe(Primitive primitive, Configuration configuration)
+    {
+        var vip = VipParameters.Read(primitive.Parameters.EffectiveValues()).Parameters;
+        if (vip is { IsRouted: true } && Routed is not null)
+        {
+            return Routed.Observe(primitive.Id, vip, MonitorNow);
+        }
+
+        if (vip is null || primitive.Parameters.Any(set => set.Rule is not null))
+        {
+            return new(ResourceReadiness.Unknown("its parameters are invalid, or depend on rules"));
+        }
+
+        var place = new VipTarget(VipChecks.WithoutScope(vip.Address), (int)ScopeOf(vip.Address), 0, _ringAddresses);
+        var readiness = DeviceFor(place, vip.Nic) switch
+        {
+            (null, _, var error) => Prerequisites.Missing(primitive, configuration, error),
+            ({ OperationalStatus: OperationalStatus.Down or OperationalStatus.LowerLayerDown } device, _, _) =>
+                ResourceReadiness.NotReady($"interface {device.Name} is down"),
+            _ => ResourceReadiness.Ready,
+        };
+
+        // The loss of a link must be published before this node's check of another node fails because of it.
+        return new(readiness) { Interval = CarrierGrace.Limit };
     }
 
     /// <summary>Ends the renewals, and keeps the addresses assigned until a daemon adopts them again.</summary>

@@ -38,6 +38,15 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
         },
         new("GET", "/v1/resources/{name}", "getResource", "Get the details of a resource", typeof(ResourceDetailsReply)),
         new("GET", "/v1/nodes/{name}", "getNode", "Get the details of a node", typeof(NodeDetailsReply)),
+        new("GET", "/v1/logs/{name}", "getLogs", "Get a resource's journal from all nodes. Needs operator", typeof(LogsReply))
+        {
+            Query =
+            [
+                new("node", "string", "Read only this node's journal"),
+                new("lines", "integer", "The number of lines, at most 1000"),
+                new("failure", "boolean", "Return only the service's own lines before its last failure"),
+            ],
+        },
         new("GET", "/v1/events", "listEvents", "List events", typeof(EventsReply))
         {
             Query =

@@ -1,6 +1,7 @@
 using System.Text;
 using Ha.Balancing;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node;
@@ -101,7 +102,7 @@ public sealed class BalancerFileTests
     [Fact]
     public void Only_a_TCP_service_has_a_check_by_default_and_a_server_can_replace_it()
     {
-        Assert.Equal(new ServerCheck(), Read("").Servers[0].Check);
+        Assert.Equal(new ServiceCheck(), Read("").Servers[0].Check);
         Assert.Null(Read("listen = \"192.0.2.100:53/udp\"").Servers[0].Check);
         Assert.Null(Read("check.http = \"/\", servers.a.check.enabled = false").Servers[0].Check);
         Assert.Equal(8080, Read("port = 8080").Servers[0].Target!.Port);

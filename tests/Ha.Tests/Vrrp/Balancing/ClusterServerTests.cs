@@ -332,8 +332,7 @@ public sealed class ClusterServerTests : IResourceAgents
     [InlineData("in", "in", "HEALTHY", "")]
     [InlineData("in", "drained", "HEALTHY", "")]
     [InlineData("in", "failing", "DEGRADED", "Backend server n3 is failing in balancer web on n1: it is failing.")]
-    [InlineData("drained", "stopped", "DOWN", "Balancer web on n1 has no backend server in service, and cannot serve new connections to 10.0.0.100:80/tcp. "
-        + "The balancer on n2 has servers in service. Repair n1, or move the virtual IP with 'ha move vip --to n2'.")]
+    [InlineData("drained", "stopped", "DOWN", "Balancer web on n1 has no backend server in service, and cannot serve new connections to 10.0.0.100:80/tcp.")]
     public void Status_shows_the_director_s_servers(string first, string second, string state, string attention)
     {
         Do("settle");
@@ -345,19 +344,6 @@ public sealed class ClusterServerTests : IResourceAgents
         Assert.Equal((state, attention), (status.State, string.Concat(status.Attention.Select(one => one.Text))));
         Assert.Equal("n1", Assert.Single(status.Balancers!).Node);
         Assert.Matches($"\n  n3 +10.0.0.3:80 +{second} +1", StatusText.Of(status));
-    }
-
-    [Fact]
-    public void Status_suggests_no_move_that_would_break_another_balancer()
-    {
-        Configure($"{File}\nbalancers.mail {{ listen = \"10.0.0.100:25\", servers-of = sites }}");
-        Do("settle");
-        Publish("n1", "drained", "drained");
-        Publish("n2", "in", "in");
-        Assert.Contains("ha move", StatusText.Of(Status()), StringComparison.Ordinal);
-        var mail = new BalancerReport("mail", "n1", "10.0.0.100:25/tcp", "full-nat", true, "", [new("n2", "10.0.0.2:25", 1, "in", "")]);
-        _world.Apply(new CibChange.SetAttribute("n1", BalancerReport.AttributeOf("mail"), mail.ToText(), false, ""));
-        Assert.DoesNotContain("ha move", StatusText.Of(Status()), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using Ha.Balancing;
+using Ha.InformationBase.Checks;
 using Ha.Resources.Checks;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Track;
@@ -9,14 +10,14 @@ namespace Ha.Tests.Vrrp.Balancing;
 /// <summary>Check scripts that cannot run, and their accounts.</summary>
 public sealed class DeferredCheckTests
 {
-    private static readonly ServerCheck s_script = new() { Command = ["/new"] };
+    private static readonly ServiceCheck s_script = new() { Command = ["/new"] };
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void A_server_keeps_its_previous_check_until_the_script_can_run(bool hadCheck)
     {
-        var previous = With(hadCheck ? new ServerCheck() : null);
+        var previous = With(hadCheck ? new ServiceCheck() : null);
         var missing = DeferredChecks.Apply(With(s_script), previous, _ => "/new does not exist");
         Assert.Equal(previous, missing.Servers);
         Assert.Contains("/new does not exist", missing.Problem, StringComparison.Ordinal);
@@ -55,6 +56,6 @@ public sealed class DeferredCheckTests
         Assert.Equal(["nobody", "mail"], section!.Balancers[0].Servers.Select(server => server.Check!.User));
     }
 
-    private static List<ServerStatus> With(ServerCheck? check) =>
+    private static List<ServerStatus> With(ServiceCheck? check) =>
         [new ServerStatus(new Server("a", IPEndPoint.Parse("192.0.2.1:80"), 1, check))];
 }

@@ -4,8 +4,8 @@ using Ha.Api.Views;
 using Ha.Balancing;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.Node;
-using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Tests.Policy;
 using Ha.Vrrp.Balancers;
 using Ha.Vrrp.Config;
@@ -40,13 +40,13 @@ public sealed class DirectorTests
     [InlineData("", "changing ready ready", "n1")]
     [InlineData("", "no-servers changing changing", "n1")]
     [InlineData("", "no-servers no-servers no-servers", "n1")]
-    [InlineData("constraints.location.there.score = INFINITY", "no-servers ready ready", "n1")]
+    [InlineData("constraints.location.there.score = INFINITY", "no-servers ready no-servers", "n2")]
     [InlineData("constraints.location.no { rsc = vip, node = n3, score = -INFINITY }", "no-servers no-servers ready", "n1")]
     [InlineData("groups.both.members = [gateway, vip]", "no-servers no-servers ready", "n3")]
     [InlineData("clones.sites.of = site\n" + Follows + "sites, score = INFINITY }", "no-servers no-servers ready", "n3")]
-    [InlineData("groups.both.members = [site, vip]", "no-servers ready ready", "n1")]
-    [InlineData(Follows + "gateway, score = INFINITY }\nconstraints.colocation.b { rsc = site, with-rsc = gateway, score = INFINITY }", "no-servers ready ready", "n1")]
-    public void The_address_fails_over_if_that_helps_and_restarts_no_service(string more, string states, string holder)
+    [InlineData("groups.both.members = [site, vip]", "no-servers ready no-servers", "n2")]
+    [InlineData(Follows + "gateway, score = INFINITY }\nconstraints.colocation.b { rsc = site, with-rsc = gateway, score = INFINITY }", "no-servers ready no-servers", "n2")]
+    public void The_address_fails_over_with_its_whole_set_if_that_helps(string more, string states, string holder)
     {
         Start(File + more);
         Assert.Equal("n1", HoldersAfter("ready ready ready"));
@@ -67,16 +67,12 @@ public sealed class DirectorTests
     public void Anycast_stops_on_a_node_without_servers_while_another_has_some_and_advertises()
     {
         Start(File.Replace("rsc = vip", "rsc = site", StringComparison.Ordinal) + "resources.vip.params.announce = bgp\nclones.all.of = vip");
-        Assert.Equal("n1 n2 n3", HoldersAfter("no-servers no-servers ready"));
-        _world.Apply(new CibChange.SetAttribute("n3", RoutedAddressRules.SessionAttribute, "ipv4", false, ""));
         Assert.Equal("n1 n2 n3", HoldersAfter("no-servers no-servers changing"));
         Assert.Equal("n2 n3", HoldersAfter("no-servers changing ready"));
         Assert.Equal("n3", HoldersAfter("no-servers no-servers ready"));
         Assert.Empty(PreviewView.StoppedByDrain(_world.Cib, new CibChange.SetAttribute("n3", "standby", "on", true, ""), _world.Now));
         Assert.Equal("n1 n2 n3", HoldersAfter("ready ready ready"));
-        _world.Do($"answer monitor vip on n3 rc {OcfExit.Degraded}", "");
-        _world.Do("pass 10", "");
-        _world.Do("monitor vip on n3", "");
+        Assert.Equal("n1 n2 n3", HoldersAfter("ready ready no-servers", "vip"));
         Assert.Equal("n1 n2 n3", HoldersAfter("no-servers no-servers ready"));
     }
 
@@ -88,37 +84,7 @@ public sealed class DirectorTests
         Start(File + """balancers.dead { listen = "10.0.0.100:81", servers.a.address = 10.1.0.21 }""");
         Assert.Equal("n1", HoldersAfter($"{state} {state} {state}", "dead"));
         Assert.Equal("n2", HoldersAfter("no-servers ready changing"));
-        Assert.Equal("n1", HoldersAfter("ready ready ready"));
-    }
-
-    [Fact]
-    public void A_change_of_readiness_waits_for_one_round_of_checks_on_the_other_nodes()
-    {
-        ServerAvailability? availability = null;
-        string At(int second, ServerState state)
-        {
-            var now = TimeSpan.FromSeconds(second);
-            availability = ServerAvailability.After(availability, [s_server with { State = state }], now);
-            return availability.ReadinessAt(now);
-        }
-
-        Assert.Equal(
-            ["ready", "changing", "changing", "no-servers", "changing", "ready"],
-            [
-                At(0, ServerState.In), At(1, ServerState.Failing), At(10, ServerState.Unreachable),
-                At(11, ServerState.Failing), At(20, ServerState.In), At(30, ServerState.In),
-            ]);
-
-        // The third loss in a row settles sooner, and one after a quiet minute does not.
-        string LossAt(int second)
-        {
-            At(second, ServerState.Failing);
-            var readiness = At(second + 7, ServerState.Failing);
-            At(second + 8, ServerState.In);
-            return readiness;
-        }
-
-        Assert.Equal(["changing", "no-servers", "changing"], [LossAt(40), LossAt(50), LossAt(130)]);
+        Assert.Equal("n2", HoldersAfter("ready ready ready"));
     }
 
     [Theory]
@@ -166,7 +132,10 @@ public sealed class DirectorTests
     {
         foreach (var (at, state) in states.Split(' ').Index())
         {
-            _world.Apply(new CibChange.SetAttribute($"n{at + 1}", DirectorReadiness.AttributeOf(balancer), state, false, ""));
+            var entries = ResourceReadiness.Report.Of(_world.Cib.Status.Find($"n{at + 1}")) ?? default;
+            var entry = state == "ready" ? ResourceReadiness.Ready
+                : ResourceReadiness.NotReady(state) with { MustLeave = true, IsChanging = state == "changing" };
+            _world.Apply(ResourceReadiness.Report.Store($"n{at + 1}", entries.SetItem(balancer, entry)));
         }
 
         _world.Do("settle", "");

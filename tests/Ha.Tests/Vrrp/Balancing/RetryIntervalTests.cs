@@ -1,11 +1,12 @@
 using Ha.Balancing;
+using Ha.InformationBase.Checks;
 
 namespace Ha.Tests.Vrrp.Balancing;
 
 /// <summary>A check with a long interval and quick retries, as keepalived's defaults give.</summary>
 public sealed class RetryIntervalTests
 {
-    private static readonly ServerCheck s_check =
+    private static readonly ServiceCheck s_check =
         new() { Interval = TimeSpan.FromSeconds(60), RetryInterval = TimeSpan.FromSeconds(1) };
 
     [Theory]

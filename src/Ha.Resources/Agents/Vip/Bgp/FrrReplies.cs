@@ -7,6 +7,11 @@ namespace Ha.Resources.Agents.Vip.Bgp;
 /// <summary>Parses the JSON of FRR's show commands. Text that is not the expected JSON gives an empty result.</summary>
 internal static class FrrReplies
 {
+    /// <summary>False if a reply to <c>show bgp neighbors json</c> is not JSON, or has neighbors in another
+    /// form.</summary>
+    public static bool IsKnown(string json) => Parse(json) is { ValueKind: JsonValueKind.Object } root
+        && (Sessions(json).Count > 0 || Properties(root).All(one => one.Value.ValueKind != JsonValueKind.Object));
+
     /// <summary>Parses the reply to <c>show bgp neighbors json</c>.</summary>
     public static IReadOnlyList<BgpSession> Sessions(string json) =>
     [

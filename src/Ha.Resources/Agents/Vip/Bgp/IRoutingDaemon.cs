@@ -36,7 +36,13 @@ internal sealed record BgpSession(
 /// <param name="Daemon">FRR or BIRD; empty if neither answers.</param>
 internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Sessions)
 {
+    public const string WhyUnknown = "the routing daemon does not answer in time, or its reply is unreadable, so the state of BGP is unknown";
+
     public static readonly BgpState None = new("", []);
+    public static readonly BgpState Unknown = new("", []) { IsUnknown = true };
+
+    /// <summary>True if a daemon runs, but gave no usable reply.</summary>
+    public bool IsUnknown { get; private init; }
 
     /// <summary>The peers that the sessions were limited to; empty for all.</summary>
     public IReadOnlyList<string> Peers { get; private init; } = [];
@@ -87,7 +93,8 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
 
     /// <summary>Returns why no address of the family can be advertised; empty if a session is established.</summary>
     public string Problem(AddressFamily family) =>
-        Daemon.Length == 0 ? "neither FRR's bgpd nor BIRD answers on this host; start the routing daemon"
+        IsUnknown ? WhyUnknown
+        : Daemon.Length == 0 ? "neither FRR's bgpd nor BIRD answers on this host; start the routing daemon"
         : Peers.Count > 0 && Sessions.Count == 0 ? $"{Daemon} on this host has none of the peers that the parameter peers lists ({SafeText.Of(string.Join(", ", Peers))}); correct the list, or configure the peer"
         : Sessions.Any(session => session.Families.Contains(family)) ? ""
         : Sessions.Any(one => one.IsStalled && one.Configured.Contains(family)) ? Stalls
@@ -102,6 +109,9 @@ internal enum Advertisement
 {
     None,
 
+    /// <summary>The routing daemon did not answer in time.</summary>
+    Unknown,
+
     /// <summary>The route will be sent when the advertisement interval ends.</summary>
     Queued,
 
@@ -110,7 +120,7 @@ internal enum Advertisement
     Sent,
 }
 
-/// <summary>Read-only access to the host's FRR or BIRD. A daemon that does not answer counts as not running.</summary>
+/// <summary>Read-only access to the host's FRR or BIRD.</summary>
 /// <remarks>ha speaks no BGP itself. A router accepts only one session from a host, and a speaker inside the ha daemon
 /// would withdraw its routes at every upgrade.</remarks>
 internal interface IRoutingDaemon

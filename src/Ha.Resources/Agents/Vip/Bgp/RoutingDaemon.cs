@@ -17,24 +17,52 @@ internal sealed class RoutingDaemon : IRoutingDaemon
     private static readonly string[] s_programs = ["/usr/lib/frr/bgpd", "/usr/libexec/frr/bgpd", "/usr/sbin/bird"];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
 
+    // A daemon that has been silent for this long is hung, not busy. The manual configures the same BGP hold time.
+    private static readonly TimeSpan s_holdTime = TimeSpan.FromSeconds(30);
+
+    private long _answeredAt = TimeProvider.System.GetTimestamp();
+
     public bool IsInstalled => s_programs.Any(File.Exists);
 
     public IReadOnlyList<BgpBacklog> Backlogs() => BgpSockets.Backlogs();
 
-    public async Task<BgpState> State(CancellationToken cancel)
+    public Task<BgpState> State(CancellationToken cancel) =>
+        OrUnknown(ReadState(cancel), BgpState.Unknown, BgpState.None);
+
+    public Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel) =>
+        OrUnknown(
+        state.Daemon == "FRR" ? AdvertisementQueries.OfFrr(state.Sessions, address, command => AskFrr(command, cancel))
+            : AdvertisementQueries.OfBird(state.Sessions, address, command => AskBird(command, cancel)),
+        Advertisement.Unknown, Advertisement.None);
+
+    private async Task<T> OrUnknown<T>(Task<T> query, T unknown, T hung)
     {
-        var frr = await AskFrr("show bgp neighbors json", cancel) is { } neighbors
-            ? new BgpState("FRR", FrrReplies.Sessions(neighbors)) : BgpState.None;
+        try
+        {
+            var answer = await query;
+            Volatile.Write(ref _answeredAt, TimeProvider.System.GetTimestamp());
+            return answer;
+        }
+        catch (TimeoutException)
+        {
+            return TimeProvider.System.GetElapsedTime(Volatile.Read(ref _answeredAt)) < s_holdTime ? unknown : hung;
+        }
+    }
+
+    private static async Task<BgpState> ReadState(CancellationToken cancel)
+    {
+        var frr = await AskFrr("show bgp neighbors json", cancel) switch
+        {
+            null => BgpState.None,
+            var neighbors =>
+                FrrReplies.IsKnown(neighbors) ? new("FRR", FrrReplies.Sessions(neighbors)) : BgpState.Unknown,
+        };
 
         // A host can run FRR for another purpose beside BIRD.
         return frr.Sessions.Count == 0 && await AskBird("show protocols all", cancel) is { } protocols
             ? new BgpState("BIRD", BirdReplies.Sessions(protocols, await AskBird("show bfd sessions", cancel) ?? ""))
             : frr;
     }
-
-    public Task<Advertisement> AdvertisementOf(BgpState state, IPAddress address, CancellationToken cancel) =>
-        state.Daemon == "FRR" ? AdvertisementQueries.OfFrr(state.Sessions, address, command => AskFrr(command, cancel))
-            : AdvertisementQueries.OfBird(state.Sessions, address, command => AskBird(command, cancel));
 
     // A command ends with a zero byte, and a reply with three zero bytes and a status byte.
     private static async Task<string?> AskFrr(string command, CancellationToken cancel) =>
@@ -71,8 +99,12 @@ internal sealed class RoutingDaemon : IRoutingDaemon
                 }
             }
         }
-        catch (Exception e) when (e is SocketException
+        catch (Exception e) when (e is SocketException { SocketErrorCode: SocketError.WouldBlock }
             || (e is OperationCanceledException && !cancel.IsCancellationRequested))
+        {
+            throw new TimeoutException();
+        }
+        catch (SocketException)
         {
             // The socket file of a killed daemon remains.
         }

@@ -2,13 +2,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 
 namespace Ha.Resources.Agents.Vip.Bgp;
 
-/// <summary>Publishes whether this node could advertise the cluster's routed addresses. Their holders use that to
-/// decide whether a failover would help, and a node without a session makes the status DEGRADED.</summary>
-/// <remarks>A session counts as lost at once, but as established only after a grace period. When a router fails or
-/// returns, the nodes notice it at slightly different times, and that must not move an address.</remarks>
+/// <summary>Watches this node's BGP sessions, and publishes their problems for the status.</summary>
 internal sealed class SessionWatch(
     IClusterFacts facts, Func<Cib> committed, TimeProvider time, IRoutingDaemon daemon) : IDisposable
 {
@@ -19,11 +17,9 @@ internal sealed class SessionWatch(
     private readonly HashSet<string> _published = new(StringComparer.Ordinal);
     private readonly LeftoverRoutes _leftovers = new(facts, daemon, time);
 
-    // The resources whose last start was not advertised despite a session. The expiry of that failure shows no
-    // repair, so they stay until a cleanup causes a probe.
-    private readonly ConcurrentDictionary<string, bool> _unexported = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string?> _notes = new(StringComparer.Ordinal);
     private Dictionary<BgpBacklog, int> _backlogs = [];
+    private volatile BgpState _last = BgpState.Unknown;
     private int _isStarted;
 
     /// <summary>The peers that did not acknowledge BGP messages in the last round.</summary>
@@ -37,24 +33,19 @@ internal sealed class SessionWatch(
         }
     }
 
-    public bool WasLostLongAgo(AddressFamily family) => HasLasted(family, isUp: false);
-
-    public bool IsStable(AddressFamily family) => HasLasted(family, isUp: true);
-
-    public bool WasUnexported(string resource) => _unexported.GetValueOrDefault(resource);
-
-    public void RecordProbe(string resource) => _unexported.TryRemove(resource, out _);
-
-    public void RecordStart(string resource, AddressFamily family, bool isAdvertised) =>
-        _unexported[resource] = !isAdvertised && (WasUnexported(resource) || _sessions.GetValueOrDefault(family).IsUp);
+    /// <summary>Returns whether the sessions of the last round could carry an address.</summary>
+    public ResourceReadiness ReadinessOf(VipParameters vip) =>
+        _last.IsUnknown ? ResourceReadiness.Unknown(BgpState.WhyUnknown)
+        : _last.ToRouters(vip.Peers, committed().Configuration).Problem(vip.Address.AddressFamily) is [_, ..] problem
+            ? ResourceReadiness.NotReady(problem) : ResourceReadiness.Ready;
 
     /// <summary>Sets the status message of an address that runs on this node; null for none.</summary>
     public void SetNote(string resource, string? note) => _notes[resource] = note;
 
     public void Dispose() => _end.Cancel();
 
-    private bool HasLasted(AddressFamily family, bool isUp) => _sessions.TryGetValue(family, out var session)
-        && session.IsUp == isUp && time.GetElapsedTime(session.Since) >= RoutedAddressRules.Grace;
+    private bool IsStable(AddressFamily family) => _sessions.TryGetValue(family, out var session)
+        && session.IsUp && time.GetElapsedTime(session.Since) >= RoutedAddressRules.Grace;
 
     private async Task Watch()
     {
@@ -87,8 +78,8 @@ internal sealed class SessionWatch(
     private async Task<Dictionary<string, string>> Attributes(List<RoutedFamily> routed)
     {
         (_backlogs, StalledPeers) = RoutedAddressRules.Stalls(_backlogs, daemon.Backlogs());
-        var all = (await daemon.State(_end.Token)).WithStalled(StalledPeers);
-        var attributes = UnexportedAttributes();
+        var all = _last = (await daemon.State(_end.Token)).WithStalled(StalledPeers);
+        var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (id, family, peers) in routed)
         {
             var state = all.ToRouters(peers, committed().Configuration);
@@ -101,7 +92,7 @@ internal sealed class SessionWatch(
             // A node without a routing daemon is presumably not meant to hold the address. ha check warns about it.
             if (problem.Length > 0 && daemon.IsInstalled)
             {
-                attributes[$"vip-note-{id}"] = RoutedAddressRules.CannotAdvertise + problem;
+                attributes[$"vip-note-{id}"] = all.IsUnknown ? problem : RoutedAddressRules.CannotAdvertise + problem;
             }
             else if (state.LostSessions(family) is [_, ..] lost)
             {
@@ -125,21 +116,6 @@ internal sealed class SessionWatch(
             .Where(matches).Select(RoutedAddressRules.NameOf).DefaultIfEmpty("none"));
         attributes[RoutedAddressRules.SessionAttribute] = Families(IsStable);
         attributes[RoutedAddressRules.OutageAttribute] = Families(family => !_sessions[family].IsUp);
-        return attributes;
-    }
-
-    private Dictionary<string, string> UnexportedAttributes()
-    {
-        var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
-        var configuration = committed().Configuration;
-        foreach (var id in _unexported.Keys.Where(id => WasUnexported(id) && !VipParameters.IsCloned(configuration, id)
-            && VipParameters.RoutedOf(configuration).Any(one => one.Resource.Id == id)))
-        {
-            attributes[RoutedAddressRules.UnexportedPrefix + id] = "true";
-            attributes[$"vip-note-{id}"] = "the routing daemon did not export the virtual IP at its last start on this node, so it does not fail back here; "
-                + $"correct the export, and then run 'ha cleanup {id}'";
-        }
-
         return attributes;
     }
 

@@ -1,7 +1,7 @@
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
 
-namespace Ha.Policy.Live.Agents;
+namespace Ha.Policy.Live;
 
 /// <summary>Keeps a healthy resource on its old node until the load balancers that its start waits for have started on
 /// the new one. Otherwise a virtual IP would be on no node during their first health checks.</summary>

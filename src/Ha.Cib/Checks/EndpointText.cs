@@ -2,11 +2,11 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Ha.Resources.Checks;
+namespace Ha.InformationBase.Checks;
 
 /// <summary>Parses addresses with ports. It accepts no host names, because a check or a rule must not depend on
 /// DNS.</summary>
-internal static class EndpointText
+public static class EndpointText
 {
     /// <summary>Parses a unicast address without a zone. Returns null for anything else, including short forms such as
     /// 10.1.</summary>

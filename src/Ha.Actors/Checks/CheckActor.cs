@@ -1,0 +1,199 @@
+using Akka.Actor;
+using Ha.Actors.Execution;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+using Ha.Resources.Checks;
+
+namespace Ha.Actors.Checks;
+
+/// <summary>An agent's result that the resource's check must confirm. The executor receives the final result.</summary>
+internal sealed record UnconfirmedResult(string OperationId, AgentRequest Request, AgentResult Result);
+
+/// <summary>Runs the checks of the resources on this node, as <see cref="CheckRules"/> decides.</summary>
+/// <remarks>A check repeats on its own, so that a slow one delays no stop. A monitor only reads its state, and runs at
+/// once when that changes.</remarks>
+public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts ports) : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan s_monitorInterval = TimeSpan.FromSeconds(1);
+
+    private readonly SortedDictionary<string, Watch> _watches = new(StringComparer.Ordinal);
+
+    // The resources whose check has changed, and has not passed since.
+    private readonly HashSet<string> _untested = new(StringComparer.Ordinal);
+    private Cib _cib = Cib.Empty;
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc/>
+    protected override void PreStart() => replica.Tell(new ReplicaMessage.Subscribe());
+
+    /// <inheritdoc/>
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ReplicaEvent.StateChanged changed:
+                Follow(changed.View.Cib);
+                break;
+            case UnconfirmedResult { Request.Action: OperationName.Start } start:
+                _untested.Remove(IdOf(start));
+                _watches.Remove(IdOf(start));
+                Continue(new Start(start, Context.Now, Context.Now, CheckStreak.None));
+                break;
+            case UnconfirmedResult monitor:
+                End(monitor, _watches.GetValueOrDefault(IdOf(monitor)) is { } state
+                    ? Judge(monitor.Result, state) : monitor.Result);
+                break;
+            case Start start:
+                Continue(start);
+                break;
+            case StartChecked result:
+                OnStartChecked(result.Start, result.Check);
+                break;
+            case StartMonitored monitored:
+                OnStartMonitored(monitored.Start, monitored.Result);
+                break;
+            case Watch watch when IsCurrent(watch):
+                Run(watch);
+                break;
+            case Checked result when IsCurrent(result.Watch):
+                OnChecked(result.Watch, result.Result, Context.Now - result.BeganAt);
+                break;
+            case Watch or Checked or ReplicaEvent.NeedsFencing:
+                break;
+            default:
+                Unhandled(message);
+                break;
+        }
+    }
+
+    private static string IdOf(UnconfirmedResult one) => InstanceId.ResourceOf(one.Request.ResourceId);
+
+    private bool IsCurrent(Watch watch) => _watches.GetValueOrDefault(watch.Id) == watch;
+
+    private void Follow(Cib cib)
+    {
+        var (checks, before) = (CheckAttributes.Of(cib.Configuration), CheckAttributes.Of(_cib.Configuration));
+        if (_cib.Revision > 0 && _cib.Revision != cib.Revision)
+        {
+            _untested.UnionWith(checks.Keys.Where(id => checks[id] != before.GetValueOrDefault(id)));
+            _untested.IntersectWith(checks.Keys);
+        }
+
+        _cib = cib;
+        var running = (checks.IsEmpty ? [] : cib.Status.Find(ports.Config.Self)?.History ?? [])
+            .Where(one =>
+                RemoteChecks.IsMonitored(one) && ActivityChecks.Of(one) is Activity.Started or Activity.Promoted)
+            .Select(one => InstanceId.ResourceOf(one.ResourceId)).Where(checks.ContainsKey).ToList();
+        var outdated = _watches.Values.Where(one => one.Check != checks.GetValueOrDefault(one.Id))
+            .Select(one => one.Id);
+        _watches.Keys.Except(running).Union(outdated).ToList().ForEach(id => _watches.Remove(id));
+        foreach (var id in running.Where(id => !_watches.ContainsKey(id)))
+        {
+            Run(_watches[id] = new Watch(id, checks[id]));
+        }
+    }
+
+    private void Run(Watch watch)
+    {
+        var now = Context.Now;
+        Probe(watch.Id, result => new Checked(watch, result, now));
+    }
+
+    private void Probe(string id, Func<ProbeResult, object> message)
+    {
+        var check = CheckRules.On(_cib, ports.Config.Self, id)!;
+        Context.Run(
+            () => ports.Probes!.Check(id, check, isRemote: false), message,
+            fault => message(new ProbeResult(fault.Message) { IsNotRun = true }));
+    }
+
+    private void OnChecked(Watch watch, ProbeResult result, TimeSpan took)
+    {
+        int ExitCode() => Judge(new AgentResult(OperationStatus.Done, OcfExit.Ok, "", default), watch).ExitCode;
+        var before = ExitCode();
+        watch.Streak = watch.Streak.After(result);
+        if ((result.IsGood && _untested.Remove(watch.Id)) || ExitCode() != before)
+        {
+            executor.Tell(new ExecutorMessage.MonitorNow(watch.Id));
+        }
+
+        Timers.After(watch.Id, watch, CheckRules.PauseAfter(watch.Check, result, took));
+    }
+
+    private AgentResult Judge(AgentResult result, Watch watch) =>
+        CheckRules.OfMonitor(result, watch.Check, watch.Streak, _untested.Contains(watch.Id));
+
+    // The administrator may correct or remove the check, or disable the resource, while a start waits.
+    private void Continue(Start start)
+    {
+        var id = IdOf(start.Of);
+        if (CheckAttributes.Of(_cib.Configuration).GetValueOrDefault(id) is not { } check
+            || MetaAttributes.Of(_cib.Configuration, id, "target-role") == "Stopped")
+        {
+            End(start.Of, start.Of.Result);
+            return;
+        }
+
+        Probe(id, result => new StartChecked(start with { Streak = start.Streak.After(result) }, check));
+    }
+
+    private void OnStartChecked(Start start, ServiceCheck check)
+    {
+        var waited = Context.Now - start.BeganAt;
+        if (CheckRules.OfStart(start.Of.Request, start.Of.Result, check, start.Streak, waited) is { } result)
+        {
+            End(start.Of, result);
+            return;
+        }
+
+        if (Context.Now - start.MonitoredAt < s_monitorInterval)
+        {
+            Timers.After(start.Of.OperationId, start, CheckRules.StartPause(waited));
+            return;
+        }
+
+        // A service that has exited must not use up the timeout.
+        var monitor = start.Of.Request with { Action = OperationName.Monitor, Interval = s_monitorInterval };
+        Context.Run(
+            () => ports.Agents.Run(monitor, ports.End), found => new StartMonitored(start, found),
+            fault => new StartMonitored(start, AgentResult.NotRun(OcfExit.Failed, fault.Message)));
+    }
+
+    private void OnStartMonitored(Start start, AgentResult found)
+    {
+        var waited = Context.Now - start.BeganAt;
+        if (CheckRules.IsRunning(found))
+        {
+            Timers.After(start.Of.OperationId, start with { MonitoredAt = Context.Now }, CheckRules.StartPause(waited));
+            return;
+        }
+
+        var reason = $"it stopped before its check had passed{(found.ExitReason.Length > 0 ? ": " : "")}{found.ExitReason}";
+        End(start.Of, new AgentResult(OperationStatus.Done, OcfExit.Failed, reason, start.Of.Result.Took + waited));
+    }
+
+    private void End(UnconfirmedResult of, AgentResult result) =>
+        executor.Tell(new ExecutorMessage.Ended(of.OperationId, result));
+
+    private sealed class Watch(string id, ServiceCheck check)
+    {
+        public string Id => id;
+
+        public ServiceCheck Check => check;
+
+        public CheckStreak Streak { get; set; } = CheckStreak.None;
+    }
+
+    private sealed record Checked(Watch Watch, ProbeResult Result, TimeSpan BeganAt);
+
+    private sealed record Start(UnconfirmedResult Of, TimeSpan BeganAt, TimeSpan MonitoredAt, CheckStreak Streak);
+
+    private sealed record StartChecked(Start Start, ServiceCheck Check);
+
+    private sealed record StartMonitored(Start Start, AgentResult Result);
+}

@@ -1,0 +1,66 @@
+using System.Runtime.CompilerServices;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+
+namespace Ha.InformationBase.Checks;
+
+/// <summary>Where the clients of a checked resource or a balancer connect.</summary>
+/// <param name="Resource">The primitive that serves them.</param>
+/// <param name="AddressResource">The primitive that has the virtual IP.</param>
+/// <param name="Check">The check, with that address.</param>
+/// <param name="IsBalancer">True for a load balancer.</param>
+public sealed record ServiceEndpoint(string Resource, string AddressResource, ServiceCheck Check, bool IsBalancer)
+{
+    private static readonly ConditionalWeakTable<Configuration, StrongBox<ValueMap<ServiceEndpoint>>> s_all = [];
+
+    /// <summary>True if other nodes run the check too.</summary>
+    public bool IsRemote => Check is { IsRemote: true, Command.IsEmpty: true };
+
+    /// <summary>The address and the port.</summary>
+    public string Target => new System.Net.IPEndPoint(Check.Address!, Check.Port ?? 0).ToString();
+
+    /// <summary>Returns the endpoints by resource. A cloned address gives none, because every node may have
+    /// it.</summary>
+    public static ValueMap<ServiceEndpoint> AllOf(Configuration configuration) =>
+        s_all.GetValue(configuration, static one => new(Collect(one))).Value;
+
+    private static ValueMap<ServiceEndpoint> Collect(Configuration configuration)
+    {
+        var checks = CheckAttributes.Of(configuration);
+        var endpoints =
+            from set in ServiceSet.AllOf(configuration)
+            where !set.IsClone
+            from service in set.Members.Select(one => one.Id).Concat(set.Followed)
+                .Select(id => (Id: id, Check: checks.GetValueOrDefault(id), IsBalancer: false))
+                .Concat(set.Balancers.Select(one => (one.Id, Check: CheckOf(one), IsBalancer: true)))
+            where service.Check is not null
+            from holder in set.Members
+            let addresses = VirtualAddresses.Of(holder).Distinct().ToList()
+            where addresses is [{ IsIPv6LinkLocal: false } only] && only.Equals(service.Check!.Address ?? only)
+            select new ServiceEndpoint(
+                service.Id, holder.Id, service.Check! with { Address = addresses[0] }, service.IsBalancer);
+        return endpoints.DistinctBy(one => one.Resource).ToValueMap(one => one.Resource, one => one);
+    }
+
+    // With plain NAT, replies to a node in the servers' subnet bypass the director. Servers that have a script or no
+    // check may not tolerate bare connections.
+    private static ServiceCheck? CheckOf(Primitive balancer)
+    {
+        var values = balancer.Parameters.EffectiveValues();
+        if (values.GetValueOrDefault("listen")?.Split('/') is not (([_] or [_, "tcp"]) and [var text, ..])
+            || EndpointText.Endpoint(text) is not { } listen
+            || "nat".Equals(values.GetValueOrDefault("forward"), StringComparison.OrdinalIgnoreCase)
+            || HoconDocument.ParseText(values.GetValueOrDefault("check") ?? "{}").Root is not HoconObject body)
+        {
+            return null;
+        }
+
+        // Six connections in a row are unlikely to reach only the broken ones among working servers.
+        return CheckReader.OfServer(new FileScope(body, "", new ReadContext()))
+            is { Command.IsEmpty: true, IsRemote: true, Port: null }
+            ? new() { Address = listen.Address, Port = listen.Port, Interval = TimeSpan.FromSeconds(2), Fall = 6 }
+            : null;
+    }
+}

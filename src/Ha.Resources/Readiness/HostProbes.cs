@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Agents.Systemd;
+using Ha.Resources.Checks;
+
+namespace Ha.Resources.Readiness;
+
+/// <summary>Runs checks and observes readiness on a real host.</summary>
+/// <param name="systemd">Reads units.</param>
+/// <param name="builtIn">The built-in agents.</param>
+/// <param name="ocfRoot">OCF_ROOT.</param>
+/// <param name="initDirectory">The directory of init scripts.</param>
+public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, string ocfRoot, string initDirectory)
+    : IServiceProbes
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+
+    // A hung file system must not take one more thread in each round.
+    private readonly ConcurrentDictionary<string, Task<Observation>> _running = new(StringComparer.Ordinal);
+    private readonly FileDigests _digests = new();
+
+    /// <inheritdoc/>
+    public Task<ProbeResult> Check(string resource, ServiceCheck check, bool isRemote) => Task.Run(() => isRemote
+        ? CheckProbe.RunRemote(check)
+        : CheckProbe.Run(check, new(check.Address!, check.Port ?? 0), [new("HA_RESOURCE", resource)], default));
+
+    /// <inheritdoc/>
+    public async Task<Observation> Observe(Primitive primitive, Configuration configuration)
+    {
+        var work = _running.GetOrAdd(primitive.Id, _ => Task.Run(() => Inspect(primitive, configuration)));
+        await ((Task)work).WaitAsync(s_timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return work.IsCompleted && _running.TryRemove(primitive.Id, out _)
+            ? await work : new(ResourceReadiness.Unknown("systemd or a file system does not respond"));
+    }
+
+    private async Task<Observation> Inspect(Primitive primitive, Configuration configuration)
+    {
+        bool IsLocal(string path) => !Prerequisites.MayBeMounted(primitive, configuration, path);
+        var found = primitive.Agent switch
+        {
+            { Class: "ha" } => builtIn.Observe(primitive, configuration),
+            { Class: "ocf" } agent => OfOcf(agent, primitive, configuration),
+            { Class: "lsb" or "service" } agent when AgentPaths.Find(initDirectory, agent.Type).Error is var error
+                && (error.Length == 0 || agent.Class == "lsb") => new(OfProblem(error)),
+            var agent =>
+                UnitReadiness.Of(await systemd.Inspect(primitive.Id, agent!.Type, s_timeout), IsLocal, _digests),
+        };
+        var readiness = found.Readiness;
+        if (readiness.State == ReadinessStates.Ready
+            && CheckAttributes.Of(configuration).GetValueOrDefault(primitive.Id) is { Command: [var script, ..] } check
+            && IsLocal(script) && ScriptProblems.WhyCannotRun(check.User, check.Command) is { } problem)
+        {
+            readiness = readiness with { State = ReadinessStates.Unknown, Reason = $"its check could not run: {problem}" };
+        }
+
+        var listed = CheckAttributes.FilesOf(primitive).Where(IsLocal).Select(path => $"{_digests.Of(path)} {SafeText.Of(path)}\n");
+        return found with
+        {
+            Readiness = readiness with
+            {
+                Reason = SafeText.Of(readiness.Reason), Digests = readiness.Digests + string.Concat(listed),
+            },
+        };
+    }
+
+    // Only an OCF agent knows which programs it needs. A new program changes its directory, and that causes a probe.
+    private Observation OfOcf(AgentName agent, Primitive primitive, Configuration configuration)
+    {
+        var error = AgentPaths.Find(Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type)
+            .Error;
+        var readiness = error.Length == 0 && DeviceOf(primitive) is { } device && !Path.Exists(device)
+            ? Prerequisites.Missing(primitive, configuration, $"the device {device} does not exist") : OfProblem(error);
+        return new Observation(readiness)
+        {
+            Installation = $"{AgentPaths.SearchPath.Split(':').Max(Directory.GetLastWriteTimeUtc).Ticks}",
+        };
+    }
+
+    private static string? DeviceOf(Primitive primitive) =>
+        primitive.Agent is { Type: "Filesystem" } && primitive.Parameters.All(set => set.Rule is null)
+        && primitive.Parameters.EffectiveValue("device") is { } device
+        && device.StartsWith("/dev/", StringComparison.Ordinal) ? device : null;
+
+    private static ResourceReadiness OfProblem(string problem) =>
+        problem.Length == 0 ? ResourceReadiness.Ready : ResourceReadiness.NotReady(problem);
+}

@@ -1,0 +1,56 @@
+namespace Ha.Simulation.Services;
+
+/// <summary>Something that is wrong with a service on one host.</summary>
+public enum ServiceFault
+{
+    /// <summary>The process answers no request until it is restarted.</summary>
+    Hang,
+
+    /// <summary>The program does not exist. A running process is not affected.</summary>
+    MissingProgram,
+
+    /// <summary>The service answers with errors, as with a bad release or without its database.</summary>
+    Errors,
+
+    /// <summary>Requests from other hosts are dropped.</summary>
+    Firewall,
+
+    /// <summary>The check itself cannot run.</summary>
+    BrokenCheck,
+
+    /// <summary>The host has no BGP session.</summary>
+    NoSession,
+
+    /// <summary>The host has a session, but does not export the route.</summary>
+    NoExport,
+
+    /// <summary>The balancer reaches none of its servers.</summary>
+    NoServers,
+}
+
+/// <summary>The ground truth about one service with the address <c>vip</c>: whether a client would be served.</summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="warmUp">The time from a start until the application answers.</param>
+internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp)
+{
+    public const string Address = "vip", Application = "app", BalancerId = "web";
+
+    /// <summary>The current faults, each with the time at which it began.</summary>
+    public Dictionary<(string Host, ServiceFault Fault), TimeSpan> Faults { get; } = [];
+
+    /// <summary>Every start by the cluster, in order.</summary>
+    public List<(string Resource, string Host, TimeSpan At)> Starts { get; } = [];
+
+    public string? Holder => cluster.World.WhereIs(Address) is [var only] ? only : null;
+
+    public bool ServesClients => Holder is { } host && AnswersOn(host)
+        && !Has(host, ServiceFault.Firewall, ServiceFault.NoSession, ServiceFault.NoExport);
+
+    public bool Has(string host, params ServiceFault[] any) =>
+        Array.Exists(any, one => Faults.ContainsKey((host, one)));
+
+    /// <summary>True if a request from the host itself succeeds.</summary>
+    public bool AnswersOn(string host) => !Has(host, ServiceFault.Hang, ServiceFault.Errors, ServiceFault.NoServers)
+        && (cluster.World[host].Running.Contains(BalancerId) || (cluster.World[host].Running.Contains(Application)
+            && cluster.Scheduler.Now - Starts.FindLast(one => one.Resource == Application).At >= warmUp));
+}

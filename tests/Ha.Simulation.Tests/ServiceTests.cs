@@ -1,0 +1,173 @@
+using Ha.Actors.Readiness;
+using Ha.Api.Views;
+using Ha.InformationBase.Model;
+using Ha.Simulation.Services;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>Checks, readiness and retries, under the file that <c>ha init service</c> writes. The service starts on
+/// the last node.</summary>
+public sealed class ServiceTests : IDisposable
+{
+    private const string Recipe = ServiceScene.Application
+        + "rsc-defaults { resource-stickiness = 100, migration-threshold = 3, failure-timeout = 10m }\n";
+
+    private ServiceScene _scene = null!;
+
+    private SimulatedService Service => _scene.Service;
+
+    private Cib Cib => _scene.Member.View!.Cib;
+
+    private int Starts => Service.Starts.Count(one => one.Resource == "app");
+
+    private string Problems => string.Join(' ', _scene.Status.Conditions!.Select(one => one.Key));
+
+    public void Dispose()
+    {
+        _scene.Dispose();
+        Assert.Equal("", _scene.Cluster.World.Violation);
+    }
+
+    [Fact]
+    public void A_hung_service_answers_again_within_15_seconds()
+    {
+        Start(2).Break(ServiceFault.Hang, "n2");
+        Within(15, () => Service.ServesClients);
+        _scene.Wait(30);
+        Assert.Equal(("n2", 2, ""), (Service.Holder, Starts, Problems));
+    }
+
+    [Fact]
+    public void A_service_that_stalls_for_5_seconds_keeps_running()
+    {
+        Start(2).Break(ServiceFault.Hang, "n2");
+        _scene.Wait(5);
+        Service.Faults.Clear();
+        _scene.Wait(30);
+        Assert.Equal((1, ""), (Starts, Problems));
+    }
+
+    [Fact]
+    public void A_changed_check_restarts_nothing_until_it_has_passed_once()
+    {
+        Start(2).Break(ServiceFault.Errors, "n2");
+        _scene.Apply(Recipe + "resources.app.check { port = 8081, remote = false }");
+        _scene.Wait(60);
+        Assert.Equal((1, "agent-warning/app/n2"), (Starts, Problems));
+        Service.Faults.Clear();
+        Within(5, () => Problems.Length == 0);
+        _scene.Break(ServiceFault.Hang, "n2");
+        Within(15, () => Starts == 2);
+    }
+
+    [Theory]
+    [InlineData(ServiceFault.Firewall, "was unreachable from n.*back on n3")]
+    [InlineData(ServiceFault.Errors, "did not pass within the start timeout.*runs on n3")]
+    [InlineData(ServiceFault.MissingProgram, "stopped before its check had passed.*runs on n3")]
+    public void A_move_that_serves_no_client_returns_to_the_old_node(ServiceFault fault, string error)
+    {
+        Start(3).Break(fault, "n2");
+        Assert.Matches(error, Move("n2"));
+        Assert.Equal(("n3", true), (Service.Holder, Service.ServesClients));
+        Assert.Equal(["n1"], _scene.Status.Resources[0].CanFailOverTo);
+    }
+
+    [Fact]
+    public void A_move_ends_when_another_node_has_been_served()
+    {
+        Start(2, warmUpSeconds: 12);
+        Assert.Equal("", Move("n1"));
+        Assert.Equal((true, "verified"), (Service.ServesClients, _scene.Status.Resources[0].Members[1].Check));
+    }
+
+    [Fact]
+    public void A_service_that_is_unreachable_everywhere_moves_once_and_is_reported()
+    {
+        Start(3).Break(ServiceFault.Firewall, _scene.Hosts);
+        _scene.Wait(1500);
+        Assert.Equal((1, "DOWN"), (_scene.Moves, _scene.Status.State));
+        Assert.Contains("service-unreachable/app", Problems, StringComparison.Ordinal);
+        Service.Faults.Clear();
+        _scene.Wait(5);
+        Assert.Equal("node-not-ready/vip/n3", Problems);
+        Assert.Equal("", Move("n3"));
+        Within(5, () => Problems.Length == 0);
+    }
+
+    [Fact]
+    public void A_broken_standby_is_reported_and_counts_again_after_its_repair()
+    {
+        Start(2).Break(ServiceFault.MissingProgram, "n1");
+        Within(20, () => Problems == "no-spare-node/app");
+        Assert.All<CibChange>(
+            [new CibChange.RequestMove(
+                "service", null, "", 0), new CibChange.SetAttribute("n2", "standby", "on", true, "")],
+            change => Assert.Matches("n1 is not ready for app", FeasibilityView.WhyUnachievable(Cib, change, _scene.Member.Seconds)));
+        _scene.IsForced = true;
+        Assert.Matches("app failed on n1", Move("n1"));
+        Service.Faults.Clear();
+        Within(30, () => Problems.Length == 0);
+        Assert.Equal("", Move("n1"));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_service_that_failed_everywhere_returns_with_its_dependency(bool keepsRetrying)
+    {
+        Start(2, $"rsc-defaults {{ keep-retrying = {keepsRetrying}, failure-timeout = 0 }}");
+        _scene.Break(ServiceFault.Errors, _scene.Hosts);
+        _scene.Wait(3600);
+        Assert.InRange(_scene.Moves, 1, 6);
+        Service.Faults.Clear();
+        _scene.Wait(65);
+        Assert.Equal(keepsRetrying, Service.ServesClients);
+        var starts = Starts;
+        _scene.Commit(new CibChange.Cleanup("app", _scene.Hosts.First(host => host != Service.Holder), ""));
+        _scene.Wait(30);
+        Assert.Equal(starts + (keepsRetrying ? 0 : 1), Starts);
+    }
+
+    [Theory, InlineData("n1"), InlineData("n2")]
+    public void Retries_find_the_one_node_that_was_repaired(string repaired)
+    {
+        Start(2, "rsc-defaults.failure-timeout = 0").Break(ServiceFault.Errors, _scene.Hosts);
+        _scene.Wait(80);
+        Service.Faults.Remove((repaired, ServiceFault.Errors));
+        Within(400, () => Service.ServesClients);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_second_copy_is_stopped_unless_the_resource_is_paused(bool isPaused)
+    {
+        Start(2).Commit(new CibChange.SetMeta("service", "maintenance", $"{isPaused}", ""));
+        var standby = _scene.Cluster["n1"];
+        standby.Truth.FalselyStopped.Add("app");
+        standby.Truth.Running.Add("app");
+        standby.Node!.Tell(new ObserveNow("app"), null);
+        _scene.Wait(isPaused ? 60 : 4);
+        Assert.Equal((isPaused, 1), (standby.Truth.Running.Contains("app"), Starts));
+        Assert.Equal(!isPaused, Problems == "second-copy-stopped/app/n1");
+    }
+
+    private ServiceScene Start(int nodes, string more = "", int warmUpSeconds = 0)
+    {
+        _scene = new(1, nodes, $"{Recipe}constraints.location.home {{ rsc = vip, node = n{nodes}, score = 10 }}", warmUpSeconds);
+        _scene.Apply(Recipe + more);
+        return _scene;
+    }
+
+    private void Within(int seconds, Func<bool> isReached)
+    {
+        _scene.Expect("L20: not reached", seconds, isReached);
+        Assert.True(isReached(), $"{Problems}\n{_scene.Cluster.Timeline.Render([.. _scene.Hosts], 30)}");
+    }
+
+    // Returns the error of 'ha move --wait'.
+    private string Move(string node)
+    {
+        var (before, move) = (Cib, new CibChange.RequestMove("service", node, "", _scene.Member.Seconds));
+        _scene.Commit(move);
+        Within(60, () => Cib.Status.Moves.IsEmpty && _scene.Input.IsSettled);
+        return OutcomeView.Failures(move, before, Cib, _scene.Member.Seconds).Select(one => one.Text)
+            .FirstOrDefault("");
+    }
+}
