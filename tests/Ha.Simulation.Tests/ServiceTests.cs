@@ -113,7 +113,7 @@ public sealed class ServiceTests : IDisposable
     [Theory, InlineData(true), InlineData(false)]
     public void A_service_that_failed_everywhere_returns_with_its_dependency(bool keepsRetrying)
     {
-        Start(2, $"rsc-defaults {{ keep-retrying = {keepsRetrying}, failure-timeout = 0 }}");
+        Start(2, $"rsc-defaults {{ keep-retrying = {(keepsRetrying ? "on" : "off")}, failure-timeout = 0 }}");
         _scene.Break(ServiceFault.Errors, _scene.Hosts);
         _scene.Wait(3600);
         Assert.InRange(_scene.Moves, 1, 6);
