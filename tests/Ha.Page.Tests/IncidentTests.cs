@@ -75,6 +75,8 @@ public sealed class IncidentTests(Browser browser)
         await Expect(panel.Locator("dd")).ToContainTextAsync(
             ["ocf:lab:vip", "www", "192.0.2.10", "every 10 s, timeout 20s", "INFINITY, last failure"]);
         await Expect(panel).ToContainTextAsync($"start of vip on {other}");
+        await panel.GetByRole(AriaRole.Button, new() { Name = "Load the last lines" }).ClickAsync();
+        await Expect(panel.Locator(".journal")).ToContainTextAsync("No journal has a line about vip.");
         await Browser.Picture(page, "1280-incident-5-resource", isWhole: false);
         await Browser.AssertOpenToAll(page);
 

@@ -1,6 +1,10 @@
+using Ha.Actors.Checks;
 using Ha.Actors.Readiness;
+using Ha.Api.Procedures;
 using Ha.Api.Views;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.Resources.Checks;
 using Ha.Simulation.Services;
 
 namespace Ha.Simulation.Tests;
@@ -35,6 +39,43 @@ public sealed class ServiceTests : IDisposable
         Within(15, () => Service.ServesClients);
         _scene.Wait(30);
         Assert.Equal(("n2", 2, ""), (Service.Holder, Starts, Problems));
+    }
+
+    [Fact]
+    public void A_move_ends_a_start_that_waits_for_its_check()
+    {
+        Start(2).Break(ServiceFault.Errors, "n2");
+        Within(15, () => Starts == 2);
+        _scene.Commit(new CibChange.RequestMove("service", "n1", "", _scene.Member.Seconds));
+        Within(5, () => Service.ServesClients);
+    }
+
+    [Fact]
+    public void A_hang_at_the_end_of_the_min_healthy_time_is_seen_before_a_procedure_continues()
+    {
+        Start(2).Wait(10);
+        _scene.Break(ServiceFault.Hang, "n2");
+        var services = HealthyTime.ServicesOf(Cib).ToList();
+        Within(30, () => HealthyTime.HasPassed(Cib, services, _scene.Member.Seconds) || Starts == 2);
+        Assert.StartsWith("app failed on n2", HealthyTime.FailureSince(Cib, services, 0), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("+--+--+--+--+", RemoteChecks.Unreachable)]
+    [InlineData("+--+--+--+--++++++", RemoteChecks.Verified)]
+    [InlineData("+--------+", RemoteChecks.Verified)]
+    [InlineData("++-++-++-++-++-+", RemoteChecks.Verified)]
+    public void A_balancer_that_loses_most_connections_is_unreachable(string results, string expected)
+    {
+        _scene = new ServiceScene(1, 2, ServiceScene.Balanced);
+        var endpoint = ServiceEndpoint.AllOf(Cib.Configuration)["web"];
+        var last = new RemoteState(CheckStreak.None, null, false);
+        foreach (var result in results.Select(one => one == '+' ? ProbeResult.Passed : new ProbeResult("timed out")))
+        {
+            last = RemoteCheckRules.Conclude(last.After(result), Cib, "n1", endpoint, "run");
+        }
+
+        Assert.Equal(expected, last.Result!.State);
     }
 
     [Fact]

@@ -128,12 +128,13 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
     private AgentResult Judge(AgentResult result, Watch watch) =>
         CheckRules.OfMonitor(result, watch.Check, watch.Streak, _untested.Contains(watch.Id));
 
-    // The administrator may correct or remove the check, or disable the resource, while a start waits.
+    // The administrator may correct or remove the check, or disable or move the resource, while a start waits.
     private void Continue(Start start)
     {
         var id = IdOf(start.Of);
         if (CheckAttributes.Of(_cib.Configuration).GetValueOrDefault(id) is not { } check
-            || MetaAttributes.Of(_cib.Configuration, id, "target-role") == "Stopped")
+            || MetaAttributes.Of(_cib.Configuration, id, "target-role") == "Stopped"
+            || CheckRules.IsMovingAway(_cib, ports.Config.Self, id))
         {
             End(start.Of, start.Of.Result);
             return;

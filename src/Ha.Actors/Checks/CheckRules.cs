@@ -1,6 +1,7 @@
 using System.Net;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.Resources.Agents;
 using Ha.Resources.Checks;
 
@@ -34,6 +35,12 @@ internal static class CheckRules
     public static bool AppliesTo(AgentRequest request, Configuration configuration) =>
         request is { Action: OperationName.Start } or { Action: OperationName.Monitor, Interval.Ticks: > 0 }
         && CheckAttributes.Of(configuration).ContainsKey(InstanceId.ResourceOf(request.ResourceId));
+
+    /// <summary>True if a move to another node was requested for the resource or its service.</summary>
+    public static bool IsMovingAway(Cib cib, string self, string id) => cib.Status.Moves.Any(move =>
+        (move.ToNode is { } to ? to != self : move.FromNodes.Contains(self))
+        && ServiceSet.Of(cib.Configuration, move.ResourceId) is { IsClone: false } set
+            && set.Members.Any(one => one.Id == id));
 
     public static bool IsRunning(AgentResult result) => result is
     {

@@ -87,6 +87,15 @@ public sealed class RemoteCheckActor(IActorRef replica, NodePorts ports) : Untyp
             Run(watch);
         }
 
+        foreach (var (id, endpoint) in endpoints)
+        {
+            if (_states.GetValueOrDefault(id)?.Result?.Reached != endpoint.Target
+                && RemoteCheckRules.OfDirector(view.Cib, view.Self, endpoint) is { } own)
+            {
+                _states[id] = new RemoteState(CheckStreak.None, own, HasFailedAlone: false);
+            }
+        }
+
         if (_states.Where(one => one.Value.Result is not null).ToValueMap(one => one.Key, one => one.Value.Result!)
             is { IsEmpty: false } results)
         {
@@ -107,7 +116,7 @@ public sealed class RemoteCheckActor(IActorRef replica, NodePorts ports) : Untyp
     {
         var (state, view) = (_states[watch.Id], _view!);
         _states[watch.Id] = state = RemoteCheckRules.Conclude(
-            state with { Streak = state.Streak.After(result) }, view.Cib, view.Self, watch.Endpoint, watch.Run);
+            state.After(result), view.Cib, view.Self, watch.Endpoint, watch.Run);
         if (RemoteChecks.Report.Of(view.Cib.Status.Find(view.Self))?.GetValueOrDefault(watch.Id) != state.Result)
         {
             UpdateSoon();

@@ -1,5 +1,7 @@
+using System.Numerics;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.Resources.Checks;
 
 namespace Ha.Actors.Checks;
 
@@ -7,7 +9,17 @@ namespace Ha.Actors.Checks;
 /// <param name="Streak">The results for the current run.</param>
 /// <param name="Result">What it publishes; null until it has a conclusion.</param>
 /// <param name="HasFailedAlone">True if it has failed while another node reached the service.</param>
-internal sealed record RemoteState(CheckStreak Streak, RemoteResult? Result, bool HasFailedAlone);
+internal sealed record RemoteState(CheckStreak Streak, RemoteResult? Result, bool HasFailedAlone)
+{
+    /// <summary>One bit for each of the last 16 checks, set for a failure. The lowest is the latest.</summary>
+    public ushort Failures { get; init; }
+
+    public RemoteState After(ProbeResult result) => this with
+    {
+        Streak = Streak.After(result),
+        Failures = unchecked((ushort)((Failures << 1) | (result.IsGood || result.IsNotRun ? 0 : 1))),
+    };
+}
 
 /// <summary>Decides whether a node's failed check of another node's service says anything about that service. Pure
 /// functions.</summary>
@@ -15,9 +27,16 @@ internal sealed record RemoteState(CheckStreak Streak, RemoteResult? Result, boo
 /// being asked, and may admit only certain clients.</remarks>
 internal static class RemoteCheckRules
 {
+    private const string Intermittent = "about half of the connections or more fail";
+
     /// <summary>Returns the state with the conclusion from its streak.</summary>
     public static RemoteState Conclude(RemoteState state, Cib cib, string self, ServiceEndpoint endpoint, string run)
     {
+        if (endpoint.IsBalancer && IsIntermittent(state, run))
+        {
+            return state with { Result = new(run, RemoteChecks.Unreachable, Intermittent, endpoint.Target) };
+        }
+
         if (state.Streak.Last.IsGood)
         {
             return state with { Result = new(run, RemoteChecks.Verified, Reached: endpoint.Target) };
@@ -28,8 +47,10 @@ internal static class RemoteCheckRules
             || (hasFailed && RemoteChecks.Of(cib, endpoint).State == RemoteChecks.Verified);
         var counts = !state.Streak.Last.IsNotRun
             && (state.Result?.Reached == endpoint.Target || (!isAlone && ShouldReach(cib, self, endpoint)));
-        var conclusion = counts ? RemoteChecks.Unreachable : RemoteChecks.NotVerified;
-        var isKept = (counts && !hasFailed) || (state.Result?.Run, state.Result?.State) == (run, conclusion);
+        var conclusion = !counts ? RemoteChecks.NotVerified
+            : hasFailed ? RemoteChecks.Unreachable : RemoteChecks.Pending;
+        var isKept = state.Result?.Run == run
+            && (conclusion == RemoteChecks.Pending || conclusion == state.Result.State);
         return state with
         {
             HasFailedAlone = isAlone,
@@ -38,7 +59,25 @@ internal static class RemoteCheckRules
         };
     }
 
+    /// <summary>Returns what a director publishes about its own balancer: that it was reached before. The checking
+    /// nodes forget that when they restart.</summary>
+    public static RemoteResult? OfDirector(Cib cib, string self, ServiceEndpoint endpoint) =>
+        endpoint.IsBalancer && WasReached(cib, endpoint) && RemoteChecks.RunOf(cib, endpoint)?.Node == self
+            ? new("", RemoteChecks.NotVerified, Reached: endpoint.Target) : null;
+
+    // A director that cannot forward still answers the connections that it gives to its own server.
+    private static bool IsIntermittent(RemoteState state, string run)
+    {
+        const int lastSix = 0b111111;
+        uint failures = state.Failures;
+        var interruptions = BitOperations.PopCount(failures & ~(failures << 1));
+        return (failures & lastSix) != 0 && ((state.Result?.Run, state.Result?.Reason) == (run, Intermittent)
+            || (BitOperations.PopCount(failures) >= 7 && interruptions >= 3));
+    }
+
     private static bool ShouldReach(Cib cib, string self, ServiceEndpoint endpoint) =>
-        !Witnesses.Contains(cib.Configuration, self) && (!endpoint.IsBalancer || cib.Status.Nodes.Any(
-            node => RemoteChecks.Report.Of(node)?.GetValueOrDefault(endpoint.Resource)?.Reached == endpoint.Target));
+        !Witnesses.Contains(cib.Configuration, self) && (!endpoint.IsBalancer || WasReached(cib, endpoint));
+
+    private static bool WasReached(Cib cib, ServiceEndpoint endpoint) => cib.Status.Nodes.Any(
+        node => RemoteChecks.Report.Of(node)?.GetValueOrDefault(endpoint.Resource)?.Reached == endpoint.Target);
 }

@@ -19,6 +19,7 @@ internal static class ServiceConditions
     public static IEnumerable<Condition> Of(HealthInput input) => !input.View.IsActive ? [] :
     [
         .. Unreached(input.Cib),
+        .. NotReachedYet(input.Cib),
         .. input.Targets.Values.DistinctBy(one => one.Set).SelectMany(one => OfTargets(input.Cib, one)),
         .. Copies(input.Cib),
     ];
@@ -32,6 +33,16 @@ internal static class ServiceConditions
             $"{endpoint.Resource} runs on {RemoteChecks.RunOf(cib, endpoint)!.Node}, but is unreachable {result.Reason}.",
             $"Check the firewalls and routes for {endpoint.Target}. If only clients may connect there, set check.remote = false.")
             .CausedBy(ResourceConditions.Down.KeyOf(endpoint.AddressResource));
+
+    // A move or a restart ends an outage only when another node has reached the service.
+    private static IEnumerable<Condition> NotReachedYet(Cib cib) =>
+        from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
+        let result = RemoteChecks.Of(cib, endpoint)
+        where result.State == RemoteChecks.Pending && (result.Reason.Length > 0
+            || cib.Status.Nodes.Any(node => ResourceReadiness.Of(node, endpoint.AddressResource).IsStillUnreachable))
+        select Unreachable.Of(
+            endpoint.Resource, $"{endpoint.Resource} runs on {RemoteChecks.RunOf(cib, endpoint)!.Node}, but no other node has reached it there yet.",
+            $"ha why {endpoint.Resource}").CausedBy(ResourceConditions.Down.KeyOf(endpoint.AddressResource));
 
     // A node that is offline or drained has a condition of its own, and so does a clone that lacks an instance.
     private static IEnumerable<Condition> OfTargets(Cib cib, FailoverTargets targets)

@@ -16,7 +16,7 @@ internal static class HealthyTime
     public static bool HasPassed(Cib cib, IEnumerable<Primitive> primitives, long now) => primitives.All(primitive =>
         HistoriesOf(cib, primitive.Id).Select(one => ActivityChecks.HealthySince(one.History)).All(
             start => start is not { Operation: OperationName.Start or OperationName.Promote }
-                || now - start.LastChange >= Of(cib.Configuration, primitive).TotalSeconds)
+                || now - start.LastChange >= WaitFor(cib.Configuration, primitive).TotalSeconds)
         && (ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault(primitive.Id) is not { } endpoint
             || RemoteChecks.Of(cib, endpoint).State is RemoteChecks.Verified or RemoteChecks.NotVerified));
 
@@ -32,6 +32,14 @@ internal static class HealthyTime
 
     public static IEnumerable<Primitive> ServicesOf(Cib cib) =>
         ServiceSet.AllOf(cib.Configuration).SelectMany(set => set.Members);
+
+    // A service that breaks at the end of its min-healthy-time fails only when its check has been repeated.
+    private static TimeSpan WaitFor(Configuration configuration, Primitive primitive)
+    {
+        var time = Of(configuration, primitive);
+        return time > TimeSpan.Zero && CheckAttributes.Of(configuration).GetValueOrDefault(primitive.Id) is { } check
+            ? time + ((check.Interval + check.Timeout) * check.Fall) : time;
+    }
 
     // Built-in agents verify their service themselves.
     private static TimeSpan Of(Configuration configuration, Primitive primitive) =>

@@ -23,9 +23,9 @@ public static class RemoteChecks
     /// <summary>The name of the node attribute. The scheduler ignores it.</summary>
     public const string Attribute = "#remote-checks";
 
-    /// <summary>The states of a result. Only the combined result can be pending.</summary>
-    public const string Verified = "verified", Unreachable = "unreachable", NotVerified = "not-verified", Pending =
-        "pending";
+    /// <summary>The states of a result. A pending one has a reason if the first attempts have failed.</summary>
+    public const string Verified = "verified", Unreachable = "unreachable", NotVerified = "not-verified",
+        Pending = "pending";
 
     // Bounds the load on the service and the log entries after a failover.
     private const int MaxCheckers = 3;
@@ -70,6 +70,7 @@ public static class RemoteChecks
         var results = (
             from node in CheckersOf(cib, endpoint, run)
             let result = Report.Of(node)?.GetValueOrDefault(endpoint.Resource)
+            orderby result?.Run != run.Id
             select result?.Run == run.Id ? (result.State, $"from {node.Name}: {result.Reason}") : (Pending, "")).ToList();
         return precedence.SelectMany(state => results.Where(result => result.Item1 == state))
             .FirstOrDefault((NotVerified, ""));

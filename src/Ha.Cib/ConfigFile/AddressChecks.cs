@@ -21,6 +21,7 @@ public static class AddressChecks
     {
         Check(configuration, s_parameters, diagnostics);
         CheckDuplicates(configuration, diagnostics);
+        SharedUnitChecks.Check(configuration, diagnostics);
     }
 
     /// <summary>Returns a check that rejects any resource of the given agent whose virtual IP equals a node's own

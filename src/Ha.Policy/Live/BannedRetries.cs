@@ -16,6 +16,7 @@ internal static class BannedRetries
 {
     private const int ShortestDelaySeconds = 5;
     private const int TurnSecondsPerFailure = 120;
+    private const int ShortestTurnSeconds = 60;
     private const int LongestTurnSeconds = 1800;
 
     // Each node that is tried costs one scheduler run, for all services together.
@@ -94,7 +95,9 @@ internal static class BannedRetries
         }
 
         var last = byNode[0][0];
-        bool HasTurn(FailureStreak other) => last.Failure.LastChange - other.Failure.LastChange
+        var hasStayed = byNode is [_, [var previous, ..], ..]
+            && last.Failure.LastChange - previous.Failure.LastChange > ShortestTurnSeconds;
+        bool HasTurn(FailureStreak other) => hasStayed && last.Failure.LastChange - other.Failure.LastChange
             > Math.Min(LongestTurnSeconds, TurnSecondsPerFailure * other.Count);
         return byNode.Where(ofNode => HasTurn(ofNode[0])).TakeLast(1).Union(byNode)
             .OrderBy(ofNode => set.Needs.Any(

@@ -80,6 +80,13 @@ public sealed class AccessRoleTests : IAsyncLifetime
         Assert.Equal(may, string.Join(' ', done));
     }
 
+    [Theory, InlineData("access-viewers", 403), InlineData("access-operators", 200)]
+    public async Task The_journal_needs_an_operator(string role, int status)
+    {
+        _node.Become(CibChanges.Apply(_node.View.Cib, new CibChange.SetProperty(role, "ana", "")).Cib);
+        Assert.StartsWith($"HTTP/1.1 {status} ", await Get("/v1/logs/a"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_viewer_finds_no_secret_by_a_helper_command()
     {

@@ -80,6 +80,15 @@ public sealed class CheckFileTests
     public void An_addition_that_would_damage_the_file_is_refused(string file, string name) =>
         Assert.Null(Add(file, "service", name).Text);
 
+    [Fact]
+    public void A_unit_is_not_given_to_a_second_resource()
+    {
+        var first = Add("", "service", "one").Text!;
+        Assert.Contains("already has a resource for", Add(first, "service", "two").Error, StringComparison.Ordinal);
+        var file = ClusterFileReader.ReadText("resources { a.agent = \"systemd:shop\", b.agent = \"systemd:shop.service\" }");
+        Assert.Contains(file.Diagnostics, one => one.Code == "HA2231");
+    }
+
     private static (string? Text, string Error) Add(string file, string recipe, string name) => RecipeAddition.To(
         Encoding.UTF8.GetBytes(file),
         new RecipeRequest(Recipe.All.Single(one => one.Name == recipe), "c", ["n1", "n2"])

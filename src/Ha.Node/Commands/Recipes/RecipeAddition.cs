@@ -31,11 +31,23 @@ internal static partial class RecipeAddition
             return (null, $"the name '{NameChecks.ForDisplay(name)}' is in use there, or has characters other than letters, digits, - and _. Choose another with --name");
         }
 
+        var resources = RecipeFile.Resources(request, draft);
+        if (Managed(resources).Intersect(Managed(settings)).FirstOrDefault() is { } twice)
+        {
+            return (null, $"it already has a resource for {twice}, and two could run that on two nodes at once. Change the existing resource instead");
+        }
+
         var newline = old.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : old.Contains('\r') ? "\r" : "\n";
-        var added = $"\n\n# {request.Recipe.Summary}. Added by 'ha init --add'.\n{RecipeFile.Resources(request, draft)}\n";
+        var added = $"\n\n# {request.Recipe.Summary}. Added by 'ha init --add'.\n{resources}\n";
         draft.Steps.AddRange(RecipeFile.Steps(request));
         return (old.TrimEnd() + added.ReplaceLineEndings(newline), "");
     }
+
+    private static IEnumerable<string> Managed(string text) =>
+        UnitOrAddress().Matches(text).Select(match => match.Groups["name"].Value);
+
+    [GeneratedRegex(@"""systemd:(?<name>[^""]+?)(\.service)?""|""ha:vip""[^}]*?\bip\s*=\s*""?(?<name>[0-9a-fA-F.:]+)")]
+    private static partial Regex UnitOrAddress();
 
     [GeneratedRegex(@"(#|(?<!:)//)[^\r\n]*")]
     private static partial Regex Comment();

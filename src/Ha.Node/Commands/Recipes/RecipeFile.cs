@@ -165,6 +165,7 @@ internal static class RecipeFile
           {{id}} {
             agent = "ha:{{request.Recipe.Name}}"
             {{Protection}}
+            meta.migration-threshold = INFINITY   # A refused promotion must not ban a healthy replica.
             params {
         {{DatabaseParameters(request, draft)}}
             }
