@@ -64,7 +64,7 @@ def read_script(path: Path) -> list[Step]:
     steps: list[Step] = []
     for number, line in enumerate(path.read_text(encoding="utf8").splitlines(), 1):
         place = f"{path.relative_to(SCRIPTS)}:{number}"
-        if match := re.fullmatch(r"(0|[123]+)([$&:?=]) (.+)", line) or re.fullmatch(r"()(let) (.+)", line):
+        if match := re.fullmatch(r"(0|[1-5]+)([$&:?=]) (.+)", line) or re.fullmatch(r"()(let) (.+)", line):
             steps.append(Step(place, match[1], match[2], match[3]))
         elif match := re.fullmatch(r"by (\S+): (.+)", line):
             steps.append(Step(place, "", "by", match[2], {"file": [match[1]]}))

@@ -24,6 +24,9 @@ public sealed record ClusterView(
     /// maintenance mode, because they take no part in a failover.</summary>
     public ValueList<(string Node, int Score)> Scores { get; init; }
 
+    /// <summary>The members that have published a <see cref="ServerView.WhyUnready"/>.</summary>
+    public ValueList<(string Node, string Why)> Unready { get; init; }
+
     /// <summary>The administrator's acceptance of a loss, if it applies to the current record.</summary>
     public AcceptedLoss? Accepted { get; init; }
 

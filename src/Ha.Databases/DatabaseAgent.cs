@@ -63,6 +63,24 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
     /// <summary>Creates the adapter for a resource.</summary>
     protected abstract TAdapter CreateAdapter(TSettings settings, ServerContext context);
 
+    /// <summary>Carries out an operation.</summary>
+    protected virtual async Task<(int Code, string Reason)> Operate(
+        DatabaseInstance instance, AgentRequest request, CancellationToken cancel) =>
+        request.Action switch
+        {
+            OperationName.Start => await instance.Start(request.Timeout, cancel),
+            OperationName.Stop => await instance.Stop(request.Timeout),
+            OperationName.Promote => await instance.Promote(request.Timeout, cancel),
+            OperationName.Demote => await instance.Demote(request.Timeout),
+            OperationName.Monitor => await instance.Monitor(request.Interval == TimeSpan.Zero, cancel),
+
+            // TryFind has already passed the new settings to the adapter.
+            OperationName.ReloadAgent => (OcfExit.Ok, ""),
+            "validate-all" => await instance.Adapter.CheckInstalled(cancel) is { Length: > 0 } absent
+                ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
+            _ => (OcfExit.Unimplemented, $"{metadata.Agent} does not support the action {SafeText.Of(request.Action)}"),
+        };
+
     private async Task<(int Code, string Reason)> Dispatch(AgentRequest request, CancellationToken cancel)
     {
         if (request.Action is OperationName.Notify)
@@ -84,20 +102,9 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
 
         try
         {
-            return request.Action switch
-            {
-                OperationName.Start => await instance.Start(request.Timeout, cancel),
-                OperationName.Stop => await instance.Stop(request.Timeout),
-                OperationName.Promote => await instance.Promote(request.Timeout, cancel),
-                OperationName.Demote => await instance.Demote(request.Timeout),
-                OperationName.Monitor => await instance.Monitor(request.Interval == TimeSpan.Zero, cancel),
-
-                // TryFind has already passed the new settings to the adapter.
-                OperationName.ReloadAgent => (OcfExit.Ok, ""),
-                "validate-all" => await instance.Adapter.CheckInstalled(cancel) is { Length: > 0 } absent
-                    ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
-                _ => (OcfExit.Unimplemented, $"{metadata.Agent} does not support the action {SafeText.Of(request.Action)}"),
-            };
+            instance.Adapter.Server.Parameters = CommonParameters.Read(request.Parameters);
+            instance.Adapter.Server.RestartTimeout = request.RestartTimeout;
+            return await Operate(instance, request, cancel);
         }
         catch (Exception e) when (instance.IsExpected(e))
         {

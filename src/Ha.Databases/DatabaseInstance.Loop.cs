@@ -9,7 +9,8 @@ internal sealed partial class DatabaseInstance
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_urgentInterval = TimeSpan.FromMilliseconds(20);
 
-    // How often directories are measured and listed.
+    // A copy does not grow while the primary runs its checkpoint, or while the files are synced or prepared.
+    private static readonly TimeSpan s_copyStall = TimeSpan.FromHours(3);
 
     // The published lag is rounded down to one of these, because each change is a commit to the replicated log.
     private static readonly int[] s_lagSteps = [0, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600];
@@ -109,10 +110,6 @@ internal sealed partial class DatabaseInstance
         await _kept.Manage(cancel);
     }
 
-    private Task<string> FindUnservedAddresses() => Task.FromResult(
-        _facts.Cluster.VirtualAddressesOf(_facts.Resource) is [_, ..] addresses
-            ? string.Join(", ", ServerConnections.NotListenedOn(_server.Process.Id, addresses)) : "");
-
     // The start action sets ignoresPause, so that entering maintenance mode does not interrupt a start in progress.
     private async Task<(ServerView Server, DatabaseDecision Decision)> Decide(
         CancellationToken cancel, bool ignoresPause = false)
@@ -126,21 +123,8 @@ internal sealed partial class DatabaseInstance
                 : observed with { Failure = "the cluster assumed that this unresponsive server was still the primary. It now responds and is not a primary, so it counts as failed and needs recovery" };
         }
 
-        if (observed.Phase == ServerPhase.Up && _login.Poll(Adapter.CheckLogin) is { Length: > 0 } refusal)
-        {
-            var problem = SafeText.Of($"the resource agent can no longer log in to the database server, so a failover or a restart of the ha daemon can fail ({refusal}). "
-                + "Restore the agent's database account, or update the resource's credentials");
-            observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
-        }
-
-        if (observed.Phase == ServerPhase.Up && _unserved.Poll(FindUnservedAddresses) is { Length: > 0 } addresses)
-        {
-            var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make the database server listen on all addresses, and restart it";
-            observed = observed with { Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false)) };
-        }
-
         var cluster = ignoresPause ? View() with { IsPaused = false } : View();
-        var server = DatabaseMachine.Qualify(observed, cluster);
+        var server = DatabaseMachine.Qualify(_checks.AddTo(observed), cluster);
         if (cluster is { IsPrimaryUp: true, IsLastPrimary: false, IsPaused: false }
             && (server.NeedsFirstCopy || server.Divergence is not null
                 || cluster.Request == DatabaseNames.RecloneRequest))
@@ -201,7 +185,7 @@ internal sealed partial class DatabaseInstance
     private async Task<string> Act(DatabaseDecision decision, CancellationToken cancel)
     {
         if (decision.Action is DatabaseAction.Hold or DatabaseAction.Seal or DatabaseAction.Kill
-            && decision.Problem != _logged)
+            or DatabaseAction.Restart && decision.Problem != _logged)
         {
             _server.Log(_logged = decision.Problem);
         }
@@ -209,7 +193,8 @@ internal sealed partial class DatabaseInstance
         switch (decision.Action)
         {
             case DatabaseAction.Lead:
-                return await Adapter.Lead(cancel);
+                string[] warnings = [await Adapter.Lead(cancel), await _switchover.Lead(cancel)];
+                return string.Join("; ", warnings.Where(text => text.Length > 0));
             case DatabaseAction.Follow:
                 await Adapter.Follow(cancel);
                 break;
@@ -308,7 +293,7 @@ internal sealed partial class DatabaseInstance
         }
 
         var earlier = _kept.Paths();
-        var result = await Adapter.Clone(name, cancel);
+        var result = await CopyWhileAdvancing(name, cancel);
         if (result.Error.Length > 0)
         {
             return result;
@@ -326,6 +311,27 @@ internal sealed partial class DatabaseInstance
         _kept.Invalidate();
         _logged = "";
         return result;
+    }
+
+    private async Task<RepairResult> CopyWhileAdvancing(string keptName, CancellationToken cancel)
+    {
+        using var stalled = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var timer = new StallTimer(_server.Time);
+        string Describe()
+        {
+            var bytes = _kept.CopiedBytes();
+            if (timer.Add(isWaiting: true, (ulong)bytes) > s_copyStall)
+            {
+                stalled.Cancel();
+            }
+
+            return $"copying the primary's data, {bytes >> 20} MiB so far";
+        }
+
+        var copying = WithProgress(Adapter.Clone(keptName, stalled.Token), Describe);
+        await Task.WhenAny(copying);
+        return stalled.IsCancellationRequested && !cancel.IsCancellationRequested
+            ? new RepairResult($"the copy has not grown for {s_copyStall.TotalHours:0} hours") : await copying;
     }
 
     private Task<string> MarkChecked(CancellationToken cancel) => _facts.UpdateOption(
@@ -365,6 +371,9 @@ internal sealed partial class DatabaseInstance
             _facts.Publish(
                 DatabaseNames.RejectedBy, server.RejectedBy.IsEmpty ? null : string.Join(' ', server.RejectedBy),
                 cancel),
+            _facts.Publish(DatabaseNames.Unready, server.WhyUnready.Length > 0 ? server.WhyUnready : null, cancel),
+            decision.Action == DatabaseAction.Lead && server.Settings is { } digests
+                ? _facts.PublishOption(DatabaseNames.Settings, digests, cancel) : Task.CompletedTask,
             decision.DropsRequest ? _facts.Publish(DatabaseNames.Request, null, cancel) : Task.CompletedTask);
     }
 
@@ -373,6 +382,7 @@ internal sealed partial class DatabaseInstance
 
     private Task PublishService(DatabaseDecision decision, string restart, CancellationToken cancel) => Task.WhenAll(
         _facts.PublishReadable(decision.IsReadable, cancel),
+        _facts.Publish(DatabaseNames.LagBytes, decision.LagBytes?.ToString(CultureInfo.InvariantCulture), cancel),
         _facts.Publish(DatabaseNames.RestartPending, restart.Length > 0 ? SafeText.Of(restart) : null, cancel),
         _facts.Publish(
             DatabaseNames.Lag,

@@ -14,7 +14,7 @@ internal sealed partial class DatabaseInstance : IDisposable
 
     private static readonly TimeSpan s_readyInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_progressInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(10);
     private static readonly DatabaseDecision s_joining = new(DatabaseAction.Wait, "the server is being set up as a replica");
     private static readonly DatabaseDecision s_idle = new(DatabaseAction.Wait);
@@ -25,8 +25,8 @@ internal sealed partial class DatabaseInstance : IDisposable
     private readonly KeptDataManager _kept;
     private readonly FailoverTimings _timings;
     private readonly ServerLock _serverLock = new();
-    private readonly PeriodicCheck<string> _login;
-    private readonly PeriodicCheck<string> _unserved;
+    private readonly ServerInspection _checks;
+    private readonly SwitchoverSteps _switchover;
     private readonly Action _ended;
     private readonly long _origin;
 
@@ -48,14 +48,16 @@ internal sealed partial class DatabaseInstance : IDisposable
     // True while a server counts as the primary only because of the record, until it first responds.
     private bool _isRoleAssumed;
 
+    // True once the server was told to accept writes. It may do so even after the promotion has failed.
+    private bool _isPromotionBegun;
+
     /// <summary>Creates the instance and starts its reconcile loop.</summary>
     /// <param name="ended">Called when the server exits or fails, so that a monitor runs immediately.</param>
     public DatabaseInstance(IDatabaseAdapter adapter, Action ended)
     {
         (Adapter, _server, _facts, _ended) = (adapter, adapter.Server, adapter.Server.Facts, ended);
         _origin = _server.Time.GetTimestamp();
-        _login = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
-        _unserved = new PeriodicCheck<string>(_server.Time, s_loginInterval, "", IsExpected);
+        (_checks, _switchover) = (new ServerInspection(adapter, IsExpected), new SwitchoverSteps(adapter));
         _kept = new KeptDataManager(adapter, () => Now, text => Announce(text, _serverLock.Stopping));
         _poll = new PromotionPoll(adapter, View);
         _timings = new FailoverTimings(_facts, _server.Time, _server.Log, adapter.CountCommits);
@@ -65,6 +67,8 @@ internal sealed partial class DatabaseInstance : IDisposable
     }
 
     public IDatabaseAdapter Adapter { get; }
+
+    public ServerRole Role => _state.Role;
 
     private TimeSpan Now => _server.Time.GetElapsedTime(_origin);
 
@@ -106,7 +110,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         {
             await Act(decision, cancel);
             (server, decision) = await Decide(cancel);
-            while (server.Phase == ServerPhase.Silent && Now - began < limit / 2)
+            while (server is { Phase: ServerPhase.Silent, WhyStuck: "" } && Now - began < limit / 2)
             {
                 await Task.Delay(s_readyInterval, _server.Time, cancel);
                 (server, decision) = await Decide(cancel);
@@ -159,9 +163,10 @@ internal sealed partial class DatabaseInstance : IDisposable
     }
 
     /// <summary>Demotes the primary. If that stops the server, the reconcile loop restarts it as a replica.</summary>
-    public async Task<(int Code, string Reason)> Demote(TimeSpan limit)
+    /// <param name="hasSuccessor">False if no promotion follows, which would undo what the first hook does.</param>
+    public async Task<(int Code, string Reason)> Demote(TimeSpan limit, bool hasSuccessor = true)
     {
-        if (_state.Role != ServerRole.Primary && !Adapter.WasWritable && _server.Process.Find())
+        if (_state.Role != ServerRole.Primary && !_isPromotionBegun && !Adapter.WasWritable && _server.Process.Find())
         {
             return (Ok, "");
         }
@@ -169,6 +174,13 @@ internal sealed partial class DatabaseInstance : IDisposable
         var began = Now;
         using var locked = await _serverLock.Interrupt();
         var wasPrimary = IsIntactPrimary;
+        if (wasPrimary && _facts.Cluster.IsActive && !_server.HasStoppedResponding(Adapter.Policy.SilenceTimeout))
+        {
+            await (hasSuccessor ? _switchover.BeforeDemotion() : Adapter.FlushBuffers());
+            _server.RestartTimeout?.Invoke();
+            began = Now;
+        }
+
         Enter(ServerRole.Standby);
 
         // Keep the Unfit score that a monitor published when the server exited. Changing it would cost another commit
@@ -184,33 +196,6 @@ internal sealed partial class DatabaseInstance : IDisposable
         await publishing;
         Enter(ServerRole.Standby);
         return MonitorRules.OfDemotion(outcome);
-    }
-
-    /// <summary>Promotes the server: compares its data with the other nodes', commits the new record, and only then
-    /// enables writes.</summary>
-    public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
-    {
-        using var locked = await _serverLock.Acquire(cancel);
-        if (_state.Role == ServerRole.Primary && _last.Failure.Length == 0 && _server.Process.IsAlive())
-        {
-            return (Ok, "");
-        }
-
-        if (!_server.Process.Find())
-        {
-            return (Failed, _last.Problem.Length > 0 ? _last.Problem : "the server is not running");
-        }
-
-        if (await TakeOver(limit / 2, cancel) is { Length: > 0 } error)
-        {
-            _server.Log($"promotion failed: {error}");
-            return (Failed, error);
-        }
-
-        _server.MarkReplied();
-        Enter(ServerRole.Primary, isPromoted: true);
-        WatchProcess();
-        return (Ok, "");
     }
 
     /// <summary>Returns the OCF status, based on whether the process exists and on the latest decision. This normally
@@ -300,9 +285,10 @@ internal sealed partial class DatabaseInstance : IDisposable
     {
         (_state, _failure) = (DatabaseMachine.Enter(_state, role, Now), "");
         _last = role == ServerRole.Standby ? s_joining : s_idle;
-        (_isRoleAssumed, _warning) = (false, null);
+        (_isRoleAssumed, _isPromotionBegun, _warning) = (false, false, null);
         _promotedAt = isPromoted ? _server.Time.GetTimestamp() : null;
         Adapter.Reset(isPromoted);
+        _switchover.Reset(isPromoted);
     }
 
     // Takes over a server that was already running when this daemon started.
@@ -368,60 +354,6 @@ internal sealed partial class DatabaseInstance : IDisposable
             Adapter.OnExit();
             _server.ClearStatus();
         }
-    }
-
-    private async Task<string> TakeOver(TimeSpan limit, CancellationToken cancel)
-    {
-        _timings.Begin();
-        var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
-        if (allowed is not var (own, answer))
-        {
-            return error;
-        }
-
-        var seen = _facts.Record;
-        (var record, error) = await Adapter.PreparePromotion(
-            DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
-        error = record is null ? error : await MarkUnchecked(own, answer.Unchecked, cancel);
-        if (error.Length == 0 && seen is not null && DatabaseMachine.IsLossy(Adapter.Policy, own, answer))
-        {
-            error = await _facts.UpdateOption(
-                DatabaseNames.LossyEra, _ => FormattableString.Invariant($"{seen.Reached.Timeline}"), cancel);
-        }
-
-        if (record is null || error.Length > 0)
-        {
-            return error;
-        }
-
-        _timings.Chosen();
-        var committing = _facts.CommitRecord(seen, record, cancel);
-        error = await Adapter.RequireStandbys(record, limit, cancel);
-        var refused = await committing;
-        if (refused.Length > 0 || error.Length > 0)
-        {
-            return refused.Length > 0 ? "the server was not promoted, because the agent could not make sure that the CIB records this node as the new primary. "
-                + $"Cause: {refused}" : error;
-        }
-
-        // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
-        // a standby with a higher score. A new database is degraded from the start, because it has no standby yet.
-        _timings.Committed();
-        var publishing = Task.WhenAll(
-            _facts.PublishScore(PromotionScoreRules.Primary, cancel),
-            seen is null || answer.IsLossAccepted
-                ? _facts.PublishNote(ReadinessRules.FailoverRisk(View() with { Scores = [] }), cancel)
-                : Task.FromResult(""),
-            answer.IsLossAccepted ? _facts.ClearSharedAcceptLoss(seen?.Serial ?? 0, cancel) : Task.FromResult(""));
-        error = await Adapter.EnableWrites(record, limit, cancel);
-        await publishing;
-        if (error.Length == 0)
-        {
-            _timings.Promoted();
-            _poll.Succeeded();
-        }
-
-        return error;
     }
 
     // Starts publishing the final position before the action's result is reported, so that the next candidate has it.

@@ -166,6 +166,11 @@ public static class DatabaseMachine
             return new DatabaseDecision(DatabaseAction.Restart, "the server is restarting");
         }
 
+        if (server.WhyStuck.Length > 0)
+        {
+            return new DatabaseDecision(DatabaseAction.Restart, server.WhyStuck);
+        }
+
         var isChosen = cluster.Accepted?.Node == cluster.Self;
         if (cluster.Record is not { } record || isChosen)
         {

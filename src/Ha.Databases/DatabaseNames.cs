@@ -29,11 +29,36 @@ public static class DatabaseNames
     /// <summary>Cluster option: the databases that a MariaDB or MySQL primary has.</summary>
     public const string Databases = "databases";
 
+    /// <summary>Cluster option: the primary's name and its <see cref="SettingDigests"/>.</summary>
+    public const string Settings = "settings";
+
+    /// <summary>Cluster option: the name of a PostgreSQL primary, and the slots of its consumers.</summary>
+    public const string Slots = "slots";
+
+    /// <summary>Cluster option: the role of this site; see <see cref="SiteRules"/>.</summary>
+    public const string Site = "site";
+
+    /// <summary>Cluster option: the node that has the promoted role in a standby site.</summary>
+    public const string Leader = "leader";
+
+    /// <summary>Node attribute: the <see cref="UpstreamState"/>.</summary>
+    public const string Upstream = "upstream";
+
+    /// <summary>Node attribute: the <see cref="ServerView.WhyUnready"/> of a replica.</summary>
+    public const string Unready = "unready";
+
+    /// <summary>Node attribute: how far a long promotion or copy has got.</summary>
+    public const string Progress = "progress";
+
     /// <summary>Node attribute: set while the node's server is the primary.</summary>
     public const string Primary = "primary";
 
     /// <summary>Node attribute: a replica's lag in seconds, set only while it replicates.</summary>
     public const string Lag = "lag";
+
+    /// <summary>Node attribute: a PostgreSQL standby's lag in bytes, rounded up to a power of two. It is 0 while the
+    /// lag is below a second.</summary>
+    public const string LagBytes = "behind";
 
     /// <summary>Node attribute of the primary: the replicas that reject its replication connections, separated by
     /// spaces.</summary>
@@ -67,11 +92,18 @@ public static class DatabaseNames
     /// <summary>Permanent node attribute: send no reads to this node while it is a replica.</summary>
     public const string NoReads = "db-no-reads";
 
+    /// <summary>Permanent node attribute: the standby that this node's PostgreSQL standby streams from.</summary>
+    public const string ReplicateFrom = "db-replicate-from";
+
     /// <summary>The agents that use these names.</summary>
     public static IReadOnlyList<string> AgentTypes { get; } = ["mariadb", "postgresql", "redis"];
 
     /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>.</summary>
     public static string Of(string agentType, string word, string resource) => $"{agentType}-{word}-{resource}";
+
+    /// <summary>True for an option that only mirrors a server's state, so that its changes are no events.</summary>
+    public static bool IsObservation(string option) =>
+        option.Split('-', 3) is [var type, Settings or Slots or Leader, _] && AgentTypes.Contains(type);
 
     /// <summary>Returns the name of the node attribute that is 1 while clients may read from a replica.</summary>
     public static string Readable(string resource) => $"readable-{resource}";

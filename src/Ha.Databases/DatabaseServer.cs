@@ -1,3 +1,5 @@
+using Ha.Resources.Agents;
+
 namespace Ha.Databases;
 
 /// <summary>What every database resource gets from its agent.</summary>
@@ -28,6 +30,11 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
 
     public ServerProcess Process { get; } = new(data, context.Account, programs);
 
+    public CommonParameters Parameters { get; set; } = new();
+
+    /// <summary>See <see cref="AgentRequest.RestartTimeout"/>.</summary>
+    public Action? RestartTimeout { get; set; }
+
     /// <summary>Tracks how long this replica must stay disconnected from the old primary.</summary>
     public StandbyPromise Promise { get; } = new(context.Time);
 
@@ -47,6 +54,9 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
 
     /// <summary>Identifies the primary from which a promise keeps the server disconnected.</summary>
     protected string? PromisedAgainst => Facts.Record?.PromotionId;
+
+    /// <summary>True if a server that used to respond has left the agent's queries unanswered for too long.</summary>
+    public bool HasStoppedResponding(TimeSpan limit) => Silence > limit && Unanswered > limit;
 
     /// <summary>Returns a warning if a disk of the data is nearly full, otherwise empty.</summary>
     public virtual string DiskWarning() => DiskSpace.Warning(Account, data);
@@ -70,19 +80,21 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
         return true;
     }
 
-    /// <summary>Waits for a server that was asked to shut down, and kills it when the time has nearly run
-    /// out.</summary>
+    /// <summary>Waits for a server that was asked to shut down, and kills it if it has written nothing for nearly
+    /// the whole timeout.</summary>
     /// <param name="began">The timestamp at which the operation began.</param>
     /// <param name="limit">The operation's timeout.</param>
     public async Task<StopOutcome> WaitForExit(long began, TimeSpan limit)
     {
-        while (Process.IsAlive() && Time.GetElapsedTime(began) < MonitorRules.GraceOf(limit))
+        var grace = MonitorRules.GraceOf(limit);
+        var deadline = new ProgressDeadline(this, grace - Time.GetElapsedTime(began));
+        while (Process.IsAlive() && !deadline.HasPassed(() => ProcessActivity.MebibytesWritten(Process.Id)))
         {
             await Task.Delay(s_exitInterval, Time);
         }
 
         return await Kill(
-            Process.IsAlive() ? StopOutcome.TimedOut : StopOutcome.Clean, limit - Time.GetElapsedTime(began));
+            Process.IsAlive() ? StopOutcome.TimedOut : StopOutcome.Clean, limit - grace);
     }
 
     /// <summary>Kills all remaining processes of the server, and returns the given outcome unless one

@@ -133,6 +133,9 @@ public sealed record DatabaseDecision(DatabaseAction Action, string Problem = ""
     /// <summary>The replication lag; null if the server does not replicate.</summary>
     public TimeSpan? Lag { get; init; }
 
+    /// <summary>See <see cref="DatabaseNames.LagBytes"/>.</summary>
+    public ulong? LagBytes { get; init; }
+
     /// <summary>True if clients may read from this replica.</summary>
     public bool IsReadable { get; init; }
 }

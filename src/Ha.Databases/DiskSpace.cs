@@ -34,6 +34,21 @@ internal static class DiskSpace
             + SizeOf(Path.Combine(path, DataDirectorySwap.StagingName))
             >= DataDirectorySwap.Entries(path).Where(isCopied).Sum(name => SizeOf(Path.Combine(path, name))));
 
+    /// <summary>Returns the size of an unfinished copy, or 0 while its files are being moved.</summary>
+    public static long StagedBytes(ServerAccount account, Func<IReadOnlyList<string>> directories)
+    {
+        try
+        {
+            var paths = directories();
+            return account.Impersonate(
+                () => paths.Sum(path => SizeOf(Path.Combine(path, DataDirectorySwap.StagingName))));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;
+        }
+    }
+
     private static long SizeOf(string path)
     {
         var file = new FileInfo(path);

@@ -30,6 +30,9 @@ internal interface IDatabaseAdapter
     /// <summary>See <see cref="ServerView.MissingData"/>.</summary>
     string MissingData => "";
 
+    /// <summary>How much the server has received but not applied, with a unit; empty if that is unknown.</summary>
+    string Backlog => "";
+
     /// <summary>True if the exception is an expected failure of the server or its connection, not a bug.</summary>
     bool IsExpected(Exception failure);
 
@@ -43,10 +46,8 @@ internal interface IDatabaseAdapter
     /// <returns>Its role, which is null if it does not respond, and the reason if it must be restarted.</returns>
     Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel);
 
-    /// <summary>Opens a new connection to the local server. The agent's open connection survives a changed password,
-    /// but a failover needs new ones.</summary>
-    /// <returns>The server's refusal of the login, or empty for a success or any other error.</returns>
-    Task<string> CheckLogin() => Task.FromResult("");
+    /// <summary>Opens a new connection to the local server, as a client would.</summary>
+    Task<ConnectionResult> CheckConnection();
 
     /// <summary>Observes a server that was started by hand while the resource is stopped.</summary>
     Task ObserveForeign(CancellationToken cancel) => Task.CompletedTask;
@@ -115,6 +116,13 @@ internal interface IDatabaseAdapter
 
     /// <summary>Adds checks that only this kind of database needs to an answer that allows a promotion.</summary>
     PromotionAnswer Confirm(PromotionView view, PromotionAnswer.Yes allowed) => allowed;
+
+    /// <summary>Waits until a candidate has applied most of what it has received.</summary>
+    /// <param name="limit">The longest time without progress.</param>
+    Task<string> ApplyBacklog(TimeSpan limit, CancellationToken cancel) => Task.FromResult("");
+
+    /// <summary>Writes what a demotion would have to write, while clients are still served. Never fails.</summary>
+    Task FlushBuffers() => Task.CompletedTask;
 
     /// <summary>Catches up with a more advanced node.</summary>
     Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel);

@@ -144,6 +144,18 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
         Option(word) is var seen && change(seen) is var next && next == seen ? Task.FromResult("")
             : facts.SetOption(DatabaseNames.Of(type, word, resource), seen, next, cancel);
 
+    /// <summary>Publishes something about the primary that the replicas still need after its host has failed.</summary>
+    public Task<string> PublishOption(string word, string value, CancellationToken cancel) =>
+        UpdateOption(word, _ => $"{facts.Self} {value}", cancel);
+
+    /// <summary>Returns what the recorded primary has set with <see cref="PublishOption"/>; null for nothing.</summary>
+    public string? OptionOfPrimary(string word) =>
+        Option(word).Split(' ', 2) is [var node, var value] && node == Record?.Primary ? value : null;
+
+    /// <summary>Publishes a <see cref="SwitchoverAnswer"/>.</summary>
+    public Task<string> PublishSwitchover(string? answer, CancellationToken cancel) =>
+        SetIfChanged(SwitchoverAnswer.Prefix + resource, answer, cancel);
+
     /// <summary>See <see cref="ClusterView.UncheckedAfter"/>.</summary>
     public WalPosition? UncheckedAfter => UncheckedNodes.PositionOf(Option(DatabaseNames.Unchecked), Cluster.Self);
 
@@ -192,6 +204,8 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
             Scores = members.Where(node => isPaused || !IsPausedOn(node))
                 .Select(node => (Node: node, Score: ScoreOf(node))).Where(one => one.Score is not null)
                 .Select(one => (one.Node, one.Score!.Value)).ToValueList(),
+            Unready = members.Select(node => (Node: node, Why: Published(node, DatabaseNames.Unready) ?? ""))
+                .Where(one => one.Why.Length > 0).ToValueList(),
             Accepted = AcceptedLoss,
             MayBeOutdated = Option(DatabaseNames.Outdated) == record?.Serial.ToString(CultureInfo.InvariantCulture),
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,

@@ -64,6 +64,9 @@ internal sealed class KeptDataManager(IDatabaseAdapter adapter, Func<TimeSpan> n
         }
     }
 
+    /// <summary>Returns the size of the copy that is being made.</summary>
+    public long CopiedBytes() => DiskSpace.StagedBytes(_server.Account, () => adapter.DataDirectories);
+
     public List<string> Paths() => adapter.DataDirectories is var directories
         ? _server.Account.Impersonate(() => directories.SelectMany(KeptData.List).ToList()) : [];
 

@@ -24,6 +24,7 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
     private long _pollCount;
     private (string Question, long At)? _prepared;
     private bool _hasFailed;
+    private (long At, bool IsRefused)? _startCheck;
 
     /// <summary>True while a poll that <see cref="Prepare"/> started ahead of the promote action is open. The agent
     /// does not update this node's promotion score during that time, so the node remains the candidate even if another
@@ -95,8 +96,9 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
     }
 
     /// <summary>Returns this node's position, or null if it is unknown at the moment.</summary>
-    public async Task<DataReport?> Report(CancellationToken cancel) => await adapter.GetDataReport(cancel) is { } own
-        ? DatabaseMachine.Qualify(own, view()) : null;
+    public async Task<DataReport?> Report(CancellationToken cancel) =>
+        await adapter.GetDataReport(cancel) is { } own && !await MayHaveDataElsewhere(own, cancel)
+            ? DatabaseMachine.Qualify(own, view()) : null;
 
     /// <summary>Waits until the server may be promoted. Returns no answer and the reason if it may not be.</summary>
     public async Task<((DataReport Own, PromotionAnswer.Yes Answer)? Allowed, string Error)> WaitUntilAllowed(
@@ -109,6 +111,24 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
 
     /// <summary>Records that the promotion succeeded.</summary>
     public void Succeeded() => _hasFailed = false;
+
+    // A node whose server configuration points to another directory must not count as empty at the first promotion.
+    private async Task<bool> MayHaveDataElsewhere(DataReport own, CancellationToken cancel)
+    {
+        if (own.SystemId != 0 || _server.Facts.Record is not null || _server.Process.IsAlive())
+        {
+            return false;
+        }
+
+        if (_startCheck is not { } last || _server.Time.GetElapsedTime(last.At) > s_timeout)
+        {
+            var isRefused = await adapter.CheckInstalled(cancel) is ""
+                && await adapter.CheckBeforeStart(cancel) is not "";
+            _startCheck = last = (_server.Time.GetTimestamp(), isRefused);
+        }
+
+        return last.IsRefused;
+    }
 
     // Every node detaches from the old primary before it answers, so the candidate detaches as well.
     private async Task<string> StartPoll(string pollId, CancellationToken cancel)
@@ -167,6 +187,12 @@ internal sealed class PromotionPoll(IDatabaseAdapter adapter, Func<ClusterView> 
                     if (await adapter.Fetch(after, cancel) is not { Length: > 0 } error)
                     {
                         await Task.Delay(isOver ? s_answerInterval : TimeSpan.Zero, time, cancel);
+                        if (time.GetElapsedTime(began) > s_maxEarlyPollAge)
+                        {
+                            // After a long fetch, the other nodes may no longer be detached.
+                            (began, pollId, isAsked) = (time.GetTimestamp(), NewPollId(), false);
+                        }
+
                         continue;
                     }
 

@@ -70,6 +70,9 @@ public static class PromotionScoreRules
     /// <summary>Subtracted while a standby does not apply what it receives, as during a backup.</summary>
     public const int StalledPenalty = 100;
 
+    /// <summary>Subtracted while a standby has a <see cref="ServerView.WhyUnready"/>.</summary>
+    public const int UnreadyPenalty = 200;
+
     /// <summary>Returns a node's promotion score, or null if it must not be promoted.</summary>
     public static int? Compute(ScoreView view) => view.State switch
     {

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;
@@ -33,7 +34,7 @@ public static class ReadinessRules
         {
             ReplicatingSince = server.IsReplicating ? state.ReplicatingSince ?? now : null,
             ReplicatedAt = server.IsReplicating ? now : state.ReplicatedAt,
-            Backlog = backlog.Where((_, index) => backlog.Count <= MaxSamples || index % 2 == 0).ToValueList(),
+            Backlog = Thinned(backlog),
         };
     }
 
@@ -48,7 +49,8 @@ public static class ReadinessRules
             return !isLeading ? decision : decision with
             {
                 Score = PromotionScoreRules.Primary,
-                Notes = NonEmpty([.. decision.Notes, server.DiskWarning, UnchosenRisk(policy, cluster)]),
+                Notes = NonEmpty(
+                    [.. decision.Notes, server.DiskWarning, UnchosenRisk(policy, cluster), WhyNoneIsReady(cluster)]),
             };
         }
 
@@ -81,6 +83,8 @@ public static class ReadinessRules
             Notes = NonEmpty([.. decision.Notes, obstacle]),
             Score = score,
             Lag = lag,
+            LagBytes = lag is null || !policy.CountsBytes ? null : backlog.TotalSeconds < 1 ? 0
+                : BitOperations.RoundUpToPowerOf2(server.Progress.Received - server.Progress.Applied),
             IsReadable = isUsable && server.Identity == cluster.Record?.SystemId && !cluster.ServesNoReads
                 && server.MissingData.Length == 0 && state.ReplicatedAt is not null && !isDiscarded
                 && (policy.MaxLag is null || lag <= policy.MaxLag),
@@ -129,6 +133,15 @@ public static class ReadinessRules
         return count > (policy.IsVolatile ? 0 : record.Needed) && count + record.Needed > record.SyncStandbys.Count;
     }
 
+    private static string WhyNoneIsReady(ClusterView cluster)
+    {
+        var candidates = cluster.Scores.Where(one => one.Node != cluster.Self && one.Score > 0)
+            .Select(one => one.Node).ToList();
+        var unready = cluster.Unready.Where(one => candidates.Contains(one.Node)).ToList();
+        return unready is [var first, ..] && unready.Count == candidates.Count
+            ? $"no replica is ready for a switchover. {first.Node} is not, because {first.Why}" : "";
+    }
+
     // A primary that has exited keeps its Unfit score until it replicates again. Changing the score would cost another
     // commit while clients wait for the failover.
     private static int? Unusable(ClusterView cluster) =>
@@ -149,10 +162,27 @@ public static class ReadinessRules
             : server.MissingData.Length > 0 ? (cluster.Accepted is null ? null : PromotionScoreRules.Damaged)
             : score > PromotionScoreRules.StalledPenalty && backlog >= s_stalledAfter
                 ? score - PromotionScoreRules.StalledPenalty : score;
+        if (score > PromotionScoreRules.UnreadyPenalty && server.WhyUnready.Length > 0)
+        {
+            score -= PromotionScoreRules.UnreadyPenalty;
+        }
+
         var isBlocked = score is not > 0 && !cluster.IsPrimaryUp
             && !cluster.Scores.Any(other => other.Node != cluster.Self && other.Score > 0);
         return (score, isBlocked && PromotionChecks.Decide(view) is PromotionAnswer.No no
             ? $"{cluster.Self} cannot be promoted, because {no.Text}" : "");
+    }
+
+    // Removes the sample whose neighbors are closest in time, so that the rest covers a long backlog evenly.
+    private static ValueList<(TimeSpan At, ulong Received)> Thinned(List<(TimeSpan At, ulong Received)> samples)
+    {
+        if (samples.Count > MaxSamples)
+        {
+            samples.RemoveAt(
+                Enumerable.Range(1, samples.Count - 2).MinBy(at => samples[at + 1].At - samples[at - 1].At));
+        }
+
+        return samples.ToValueList();
     }
 
     // A node with data need not wait for the reports of other members, because the promotion asks for them. It waits if
@@ -212,7 +242,7 @@ public static class ReadinessRules
             return server.Problem;
         }
 
-        var limit = policy.MaxLag ?? s_reportedLag;
+        var limit = (policy.MaxLag ?? s_reportedLag) + server.ApplyDelay;
         return !server.IsReplicating ? $"the server does not replicate from {record.Primary} yet"
             : !cluster.NeverAcknowledges
                 && !(server is { IsAcknowledging: true, IsComplete: true } && record.SyncStandbys.Contains(

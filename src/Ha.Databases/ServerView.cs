@@ -112,6 +112,26 @@ public sealed record ServerView(ServerPhase Phase)
 
     /// <summary>Why the server needs a restart; empty if it does not.</summary>
     public string RestartReason { get; init; } = "";
+
+    /// <summary>Why a replica makes no progress until it is restarted; empty if a restart would not help.</summary>
+    public string WhyStuck { get; init; } = "";
+
+    /// <summary>What clients would lose if this replica were promoted, although it has all their data. Such a replica
+    /// is the last choice in a failover, and no target of a switchover.</summary>
+    public string WhyUnready { get; init; } = "";
+
+    /// <summary>The server's <see cref="SettingDigests"/>; null while they are unknown.</summary>
+    public string? Settings { get; init; }
+
+    /// <summary>How long the replica is configured to wait before it applies a transaction.</summary>
+    public TimeSpan ApplyDelay { get; init; }
+
+    /// <summary>Adds problems that only the administrator can correct. Empty texts are ignored.</summary>
+    public ServerView WithWarnings(params IEnumerable<string> texts) => this with
+    {
+        Drifts = Drifts.AddRange(
+            texts.Where(text => text.Length > 0).Select(text => new SettingDrift("", text, false))),
+    };
 }
 
 /// <summary>What the agent may do with data that cannot replicate from the primary.</summary>
@@ -139,6 +159,9 @@ public sealed record DatabasePolicy
     /// <summary>True if <see cref="SyncRecord.Reached"/> has the timeline that the promotion ended, as for PostgreSQL,
     /// rather than the one that it began.</summary>
     public bool RecordsOldTimeline { get; init; }
+
+    /// <summary>True if <see cref="ServerView.Progress"/> is in bytes.</summary>
+    public bool CountsBytes { get; init; }
 
     /// <summary>True if the reports say which data has a log of its own (<see cref="DataReport.OwnLog"/>).</summary>
     public bool ReportsOwnLog { get; init; }

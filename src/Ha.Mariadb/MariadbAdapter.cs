@@ -11,11 +11,6 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         "the running server was not started by the cluster, so the cluster restarts it (except in maintenance mode). If systemd started it, disable the units with 'systemctl disable "
         + "--now mariadb.socket mariadb' (for MySQL, 'systemctl disable --now mysql')";
 
-    private const string AccessDenied = "28000";
-
-    // ER_ACCOUNT_HAS_BEEN_LOCKED of MySQL and of MariaDB.
-    private static readonly int[] s_lockedAccountErrors = [3118, 4151];
-
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
 
     private readonly MariadbServer _server;
@@ -28,6 +23,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     private readonly ScheduledEvents _events;
     private readonly DatabaseList _databases;
     private readonly RelayLogRecovery _relayLog;
+    private readonly FilterMark _filter;
 
     // The serial of the record under which writes without a binlog were found.
     private long? _unloggedAt;
@@ -39,6 +35,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         (_drifts, _events, _cloning) =
             (new MariadbDrifts(server), new ScheduledEvents(server), new MariadbCloning(server));
         (_databases, _relayLog) = (new DatabaseList(server), new RelayLogRecovery(server));
+        _filter = new FilterMark(server);
     }
 
     public MariadbServer Mariadb => _server;
@@ -69,7 +66,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public bool IsBusy => _server.IsBusy;
 
     /// <inheritdoc/>
-    public string MissingData => _databases.Missing;
+    public string MissingData => _filter.HasSkipped
+        ? "the transactions that a replication filter may have skipped are missing" : _databases.Missing;
+
+    /// <inheritdoc/>
+    public string Backlog => _server.LastStatus is { } status && status.Number > status.AppliedNumber
+        ? $"{status.Number - status.AppliedNumber} transactions" : "";
 
     /// <inheritdoc/>
     public bool IsExpected(Exception failure) => MariadbServer.IsExpected(failure);
@@ -103,18 +105,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     }
 
     /// <inheritdoc/>
-    public async Task<string> CheckLogin()
-    {
-        try
-        {
-            using var session = await MariadbSession.Open(_server.Settings, _server.Account);
-            return "";
-        }
-        catch (MySqlException e) when (e.SqlState == AccessDenied || s_lockedAccountErrors.Contains(e.Number))
-        {
-            return e.Message;
-        }
-    }
+    public Task<ConnectionResult> CheckConnection() => MariadbConnectionCheck.Run(_server);
 
     /// <inheritdoc/>
     public async Task ObserveForeign(CancellationToken cancel)
@@ -145,6 +136,10 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         _primaryLoop.Reset(isPromoted);
         _events.Reset(isPromoted);
         _drifts.Reset();
+        if (isPromoted)
+        {
+            _filter.Clear();
+        }
     }
 
     /// <inheritdoc/>
@@ -209,6 +204,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         if (isReplica)
         {
             _databases.Check(status);
+            _filter.Observe(status);
         }
         else if (status.IsOurs)
         {
@@ -234,6 +230,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             Problem = isReplica ? _follower.Error : "",
             Drifts = [.. drifts, .. _follower.Errant.Drifts, .. isReplica ? [] : _events.Drifts],
             RestartReason = _drifts.RestartReason,
+            Settings = _drifts.Digests,
         };
     }
 
@@ -287,6 +284,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         var result = await _cloning.Run(keptName, cancel);
         if (result.Error.Length == 0)
         {
+            _filter.Clear();
             _follower.Reset();
         }
 
@@ -317,6 +315,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public PromotionAnswer Confirm(PromotionView view, PromotionAnswer.Yes allowed) =>
         _server.LastStatus?.Sets is { } sets
             ? LineageChecks.Confirm(view, allowed, sets.All, _server.Lineage.HeldBy) : allowed;
+
+    /// <inheritdoc/>
+    public Task<string> ApplyBacklog(TimeSpan limit, CancellationToken cancel) =>
+        _server.LastStatus?.Source?.Applying == "Yes" ? _server.WaitUntilApplied(limit, cancel, countsProgress: true)
+            : Task.FromResult("");
 
     /// <inheritdoc/>
     public Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel) =>

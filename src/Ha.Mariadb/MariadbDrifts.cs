@@ -10,12 +10,20 @@ internal sealed class MariadbDrifts(MariadbServer server)
 {
     private const string EventScheduler = "event_scheduler";
 
+    // The variables that change what clients see. All can be set without a restart.
+    private static readonly string[] s_compared =
+    [
+        "sql_mode", "character_set_server", "collation_server", "time_zone", "max_connections", "max_allowed_packet",
+        "require_secure_transport", "default_storage_engine", "autocommit", "wait_timeout", "local_infile",
+    ];
+
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
     // These checks start a process or log in to another server.
     private static readonly TimeSpan s_slowInterval = TimeSpan.FromSeconds(30);
 
     private readonly PeriodicCheck<string> _accounts = new(server.Time, s_interval, "", MariadbServer.IsExpected);
+    private readonly PeriodicCheck<string?> _digests = new(server.Time, s_interval, null, MariadbServer.IsExpected);
     private readonly PeriodicCheck<string> _outsiders = new(server.Time, s_interval, "", MariadbServer.IsExpected);
     private readonly PeriodicCheck<string> _login = new(server.Time, s_slowInterval, "", MariadbServer.IsExpected);
 
@@ -28,6 +36,11 @@ internal sealed class MariadbDrifts(MariadbServer server)
 
     /// <summary>Why the server needs a restart; empty if it does not.</summary>
     public string RestartReason { get; private set; } = "";
+
+    /// <summary>See <see cref="ServerView.Settings"/>.</summary>
+    public string? Digests => _digests.Poll(async () => await server.QueryColumn(
+        $"select concat_ws('|', {string.Join(", ", s_compared.Select(name => $"@@global.{name}"))})", CancellationToken.None)
+        is [var values] ? SettingDigests.Of(s_compared.Zip(values.Split('|'))) : null);
 
     /// <summary>True if the server was started with a binlog filter.</summary>
     public bool HasBinlogFilter =>

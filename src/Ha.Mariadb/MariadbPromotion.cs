@@ -20,7 +20,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
         var error = await server.StopReceiving(cancel);
         if (error.Length == 0 && (server.Facts.AcceptedLoss is null || server.LastStatus?.Source?.Applying == "Yes"))
         {
-            error = await server.WaitUntilApplied(limit, cancel);
+            error = await server.WaitUntilApplied(limit, cancel, countsProgress: true);
         }
 
         if (error.Length == 0 && (previous is null || server.DataDirectory.Marker is null

@@ -311,8 +311,10 @@ internal sealed class MariadbServer : DatabaseServer
     }
 
     /// <summary>Waits until the server has applied all received transactions.</summary>
+    /// <param name="countsProgress">True to apply the limit only to the time without progress. A long statement counts
+    /// as progress while it writes.</param>
     /// <returns>An error message, or empty on success.</returns>
-    public async Task<string> WaitUntilApplied(TimeSpan limit, CancellationToken cancel)
+    public async Task<string> WaitUntilApplied(TimeSpan limit, CancellationToken cancel, bool countsProgress = false)
     {
         if (await QueryStatus(cancel) is not { } status)
         {
@@ -334,12 +336,14 @@ internal sealed class MariadbServer : DatabaseServer
         var text = string.Create(
             CultureInfo.InvariantCulture,
             $"select {status.Dialect.WaitFunction}({MariadbSession.Quoted(GtidText.MergeAll(source.Received, ""))}, {step.TotalSeconds})");
-        var began = Time.GetTimestamp();
+        var deadline = new ProgressDeadline(this, limit);
+        ulong Progress() => countsProgress ? status.AppliedNumber + ProcessActivity.MebibytesWritten(Process.Id) : 0;
         string? result;
         while ((result = await QueryText(text, limit + s_quickTimeout, cancel)) is not ("0" or null)
-            && Time.GetElapsedTime(began) < limit)
+            && !deadline.HasPassed(Progress))
         {
             MarkReplied();
+            status = await QueryStatus(cancel) ?? status;
             await DisconnectBlockingClients(cancel);
         }
 

@@ -51,6 +51,7 @@ public sealed record MariadbSettings
                     + "ha serves that check to load balancers if health.listen is set in node.conf. By default there is no limit",
             },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
+            .. CommonParameters.Metadata,
         ],
         Actions =
         [

@@ -14,9 +14,9 @@ internal sealed class MysqlDialect : ServerDialect
     // The longest password that CHANGE REPLICATION SOURCE accepts.
     private const int MaxPasswordBytes = 32;
 
-    // 8.0.26 is the first version that uses "source" and "replica" in all names. 9.0 has different options.
+    // 8.0.26 is the first version that uses "source" and "replica" in all names.
     private static readonly Version s_oldest = new(8, 0, 26);
-    private static readonly Version s_tooNew = new(9, 0);
+    private static readonly Version s_tooNew = new(10, 0);
 
     public override IReadOnlyList<(string Name, string Value)> RequiredSettings { get; } =
     [
@@ -107,7 +107,8 @@ internal sealed class MysqlDialect : ServerDialect
         "--skip-replica-start=1", "--log-replica-updates=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
         "--binlog-error-action=ABORT_SERVER", "--binlog-order-commits=1", "--relay-log-recovery=1",
         $"--replica-parallel-workers={ThreadsOf(ValueOf(configured, "replica-parallel-workers"))}",
-        "--replica-parallel-type=LOGICAL_CLOCK", "--replica-preserve-commit-order=1", "--replica-net-timeout=10",
+        // MySQL 9.5 has removed this option.
+        "--loose-replica-parallel-type=LOGICAL_CLOCK", "--replica-preserve-commit-order=1", "--replica-net-timeout=10",
         "--rpl-semi-sync-replica-enabled=0", "--rpl-semi-sync-source-enabled=0",
         "--rpl-semi-sync-source-timeout=4294967295", "--rpl-semi-sync-source-wait-no-replica=1",
         "--rpl-semi-sync-source-wait-for-replica-count=1", "--rpl-semi-sync-source-wait-point=AFTER_SYNC",
@@ -116,7 +117,7 @@ internal sealed class MysqlDialect : ServerDialect
     ];
 
     public override string CheckVersion(Version version, MariadbSettings settings) =>
-        version < s_oldest || version >= s_tooNew ? $"MySQL {version} cannot be used; ha:mariadb needs {s_oldest} to 8.4"
+        version < s_oldest || version >= s_tooNew ? $"MySQL {version} cannot be used; ha:mariadb needs {s_oldest} to 9.x"
         : System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MaxPasswordBytes
             ? $"MySQL limits replication passwords to {MaxPasswordBytes} bytes; set a shorter replication_password" : "";
 

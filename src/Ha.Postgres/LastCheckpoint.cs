@@ -103,7 +103,7 @@ internal sealed class LastCheckpoint(PostgresServer server)
         }
 
         var other = await ReplicationProbe.ReadWal(
-            server.Settings, server.Facts.Cluster.AddressOf(node), position, MaxRecordBytes + 1, cancel);
+            server.Remote, server.Facts.Cluster.AddressOf(node), position, MaxRecordBytes + 1, cancel);
         if (other is null)
         {
             return;

@@ -8,15 +8,6 @@ namespace Ha.Postgres;
 /// <summary>Observes and controls a PostgreSQL server for <see cref="DatabaseInstance"/>.</summary>
 internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 {
-    // The server ignores every reload while a file has an unknown name or a syntax error. A value that only needs a
-    // restart is listed as an error too.
-    private const string FileErrorSql = "select concat(sourcefile, ':', sourceline, ': ', error) from pg_file_settings "
-        + "where error <> 'setting could not be applied' and sourcefile is not null order by seqno limit 1";
-
-    // The agent's own session may override the setting.
-    private const string IsReadOnlySql = "select coalesce((select lower(setting) in ('on', 'true', 'yes', '1') from pg_file_settings "
-        + "where name = 'default_transaction_read_only' order by seqno desc limit 1), false)";
-
     private const string SynchronousCommit = "synchronous_commit";
 
     private const string ForeignServerError =
@@ -25,7 +16,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     // A new backend is forked for each client that reconnects after a promotion.
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
 
-    private static readonly TimeSpan s_settingsInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_settingsInterval = TimeSpan.FromSeconds(5);
 
     private readonly PostgresFollower _follower = new(server);
     private readonly PostgresPrimaryLoop _primaryLoop = new(server);
@@ -35,9 +26,13 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly StandbyLogins _logins = new(server);
     private readonly CommitStalls _stalls = new(server.Time);
 
-    private readonly PeriodicCheck<(string Overrides, string Pending, string Problem)> _settings =
-        new(server.Time, s_settingsInterval, ("", "", ""), PostgresServer.IsExpected);
+    private readonly ConsumerSlots _slots = new(server);
+    private readonly ConfigurationWriter _configuration = new(server);
+    private readonly UpstreamWatch _upstream = new(server);
+    private readonly PeriodicCheck<PostgresFindings> _settings =
+        new(server.Time, s_settingsInterval, new(), PostgresServer.IsExpected);
 
+    private bool _hasSavedWal;
     private int _orphansOf;
     private volatile int _lastProcess;
 
@@ -45,6 +40,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private int _primaryPid;
 
     public PostgresServer Postgres => server;
+
+    public SiteLeader Leader => field ??= new SiteLeader(server, _upstream);
 
     /// <inheritdoc/>
     public DatabaseServer Server => server;
@@ -54,6 +51,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     {
         RecordsOldTimeline = true,
         ReportsOwnLog = true,
+        CountsBytes = true,
         MayWriteAlone = server.Settings.Rule is { Needed: 0 } or { ContinuesWithoutStandbys: true },
         IsAsynchronous = server.Settings.Rule.Needed == 0,
         MaxLoss = server.Settings.MaxLoss,
@@ -82,6 +80,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public string MissingData => _data.Missing;
 
     /// <inheritdoc/>
+    public string Backlog => server.LastStatus is { } status ? $"{status.Backlog >> 20} MiB" : "";
+
+    /// <inheritdoc/>
     public bool IsExpected(Exception failure) => PostgresServer.IsExpected(failure);
 
     /// <inheritdoc/>
@@ -95,19 +96,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             : await server.Programs.CheckDataDirectory(cancel);
 
     /// <inheritdoc/>
-    public async Task<string> CheckLogin()
-    {
-        try
-        {
-            using var session = await PostgresSession.Open(server.Settings, server.Account, "ha:postgresql login check");
-            return "";
-        }
-        catch (NpgsqlException e) when (e.SqlState is ['2', '8', ..] || e.Message.StartsWith("No password", StringComparison.Ordinal))
-        {
-            // Class 28 is "invalid authorization specification". Npgsql has no code for a password that it lacks.
-            return e.Message;
-        }
-    }
+    public Task<ConnectionResult> CheckConnection() => PostgresInspection.Connect(server);
 
     /// <inheritdoc/>
     public async Task<(ServerRole? Role, string Failure)> Probe(CancellationToken cancel) =>
@@ -122,6 +111,8 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _primaryLoop.Reset(isPromoted ? _promotion.List : null);
         _settings.Reset();
         _logins.Reset();
+        _slots.Reset();
+        _hasSavedWal = false;
         _highest.Reset(isPromoted);
     }
 
@@ -130,6 +121,23 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     /// <inheritdoc/>
     public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
+    {
+        var site = await _upstream.Reconcile(role, cancel);
+        var view = await ObserveServer(role, cancel);
+        if (view.Phase == ServerPhase.Up && !server.Facts.IsPaused && !server.MustStayDetached)
+        {
+            await _configuration.Reconcile(cancel);
+        }
+
+        return view.WithWarnings([site, server.Archive.Poll(), .. _configuration.Warnings, .. _slots.Warnings]) with
+        {
+            WhyUnready = _slots.WhyUnready,
+            WhyStuck = role == ServerRole.Standby && view.Phase != ServerPhase.Down
+                ? server.Restore.WhyStuck(view.IsReplicating) : "",
+        };
+    }
+
+    private async Task<ServerView> ObserveServer(ServerRole role, CancellationToken cancel)
     {
         var disk = server.DiskWarning();
         if (!server.Process.Find())
@@ -152,7 +160,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
         _follower.WatchReplay(ServerPhase.Up);
         await _data.Examine(status, cancel);
-        var (overrides, pending, problem) = _settings.Poll(QuerySettings);
+        var found = _settings.Poll(() => PostgresInspection.Run(server));
         var isLeading = role == ServerRole.Primary && status.IsPrimary;
         var hasRegressed = isLeading && _highest.HasRegressed(status.Lsn);
         _primaryPid = isLeading && !hasRegressed ? server.Process.Id : 0;
@@ -183,12 +191,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Divergence = IsFollowing(status) ? null : _follower.Divergence,
             Problem = status.IsStreaming ? "" : _follower.Error,
             DiskWarning = disk,
-            Drifts = DriftsOf(role, status, overrides, isReplicating)
-                .Concat(rejections.Select(one => one.Problem).Concat([stall, problem]).Where(text => text.Length > 0)
-                    .Select(text => new SettingDrift("", text, CanRestore: false))).ToValueList(),
+            Drifts = DriftsOf(role, status, found.Overrides, isReplicating).ToValueList(),
+            Settings = found.Digests,
+            ApplyDelay = found.ApplyDelay,
             RejectedBy = rejections.Select(one => one.Node).ToValueList(),
-            RestartReason = pending.Length > 0 ? $"changed settings: {pending}" : "",
-        };
+            RestartReason = found.Pending.Length > 0 ? $"changed settings: {found.Pending}" : server.Programs.WhyOutdated(server.Process.Id),
+        }.WithWarnings([.. rejections.Select(one => one.Problem), stall, .. found.Problems]);
     }
 
     /// <inheritdoc/>
@@ -204,10 +212,19 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     }
 
     /// <inheritdoc/>
-    public Task<string> Launch(CancellationToken cancel)
+    public async Task<string> Launch(CancellationToken cancel)
     {
         _settings.Reset();
-        return _follower.Launch(cancel);
+
+        // The last primary archives its WAL itself if it is promoted again, and clients may be waiting for it.
+        if (await server.Archive.Save(cancel) is [_, ..] unsaved
+            && server.Facts.Record?.Primary != server.Facts.Cluster.Self)
+        {
+            return unsaved;
+        }
+
+        await _configuration.WriteSettings(cancel);
+        return await _follower.Launch(cancel);
     }
 
     /// <inheritdoc/>
@@ -217,11 +234,24 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         {
             await _follower.Follow(status with { IsStreaming = IsFollowing(status) }, cancel);
             _promotion.PresetSyncList(status);
+            await (status.IsStreaming && !server.MustStayDetached
+                ? _slots.Reconcile(status, cancel) : Task.CompletedTask);
         }
     }
 
-    /// <summary>Does nothing: a primary does not stream to a standby with other data or a diverged timeline.</summary>
-    public Task Hold(CancellationToken cancel) => Task.CompletedTask;
+    /// <summary>Only archives what a stopped server has left. A primary does not stream to a standby with other data or
+    /// a diverged timeline.</summary>
+    public async Task Hold(CancellationToken cancel)
+    {
+        if (!_hasSavedWal && server.Facts is { IsPrimaryUp: true, IsPaused: false, Record.Primary: var primary }
+            && primary != server.Facts.Cluster.Self && !server.Process.IsAlive())
+        {
+            _hasSavedWal = true;
+            await server.Archive.Save(cancel);
+        }
+
+        server.Archive.Poll();
+    }
 
     /// <summary>Reports a failure, because only a restart turns a PostgreSQL primary into a standby.</summary>
     public Task<string> Seal(CancellationToken cancel) =>
@@ -234,8 +264,25 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     public Task<RepairResult> Clone(string keptName, CancellationToken cancel) => _follower.Clone(keptName, cancel);
 
     /// <inheritdoc/>
-    public async Task<string> Lead(CancellationToken cancel) => server.LastStatus is { } status
-        ? await _primaryLoop.Reconcile(status, server.DataDirectory.LatestTimeline(), cancel) : "";
+    public async Task<string> Lead(CancellationToken cancel)
+    {
+        if (server.LastStatus is not { } status)
+        {
+            return "";
+        }
+
+        var warning = await _primaryLoop.Reconcile(status, server.DataDirectory.LatestTimeline(), cancel);
+        await _slots.Reconcile(status, cancel);
+        _slots.HoldBackConsumers(_primaryLoop.Standbys);
+        return warning;
+    }
+
+    /// <inheritdoc/>
+    public Task FlushBuffers() => _primaryLoop.FlushBuffers();
+
+    /// <inheritdoc/>
+    public Task<string> ApplyBacklog(TimeSpan limit, CancellationToken cancel) =>
+        _promotion.OrWithoutArchive(() => _promotion.ApplyBacklog(limit, cancel), Launch, limit, cancel);
 
     /// <inheritdoc/>
     public Task<DataReport?> GetDataReport(CancellationToken cancel) => server.GetDataReport(cancel);
@@ -275,9 +322,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel)
     {
-        server.Checkpoint.Clear();
         RequiredPosition.Clear(server);
-        return _promotion.Promote(limit, cancel);
+        _slots.HoldBackConsumers(_promotion.List.Standbys);
+        return _promotion.OrWithoutArchive(() => _promotion.Promote(limit, cancel), Launch, limit, cancel);
     }
 
     /// <inheritdoc/>
@@ -322,7 +369,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         && IsConnectedToPrimary(status) && !server.DataDirectory.KnowsTimelineAfter(timeline);
 
     private bool IsConnectedToPrimary(PostgresStatus status) =>
-        server.Facts.Record is { } record && status.Sender == server.Facts.Cluster.AddressOf(record.Primary);
+        server.Source is { } source && status.Sender == server.Facts.Cluster.AddressOf(source);
 
     private bool IsForeign(PostgresStatus status) =>
         server.Facts.Record is { } record && record.SystemId != status.SystemId;
@@ -382,11 +429,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
                 CanRestore: false);
         }
 
-        if (role == ServerRole.Standby && status.IsDelayed)
+        if (role == ServerRole.Standby && status.IsDelayed
+            && !server.Facts.IsMarked(server.Facts.Cluster.Self, DatabaseNames.NoSync))
         {
             yield return new SettingDrift(
                 "recovery_min_apply_delay",
-                "recovery_min_apply_delay is set, so after a failover this standby acknowledges no commits until the delay has passed. Set it to 0",
+                $"recovery_min_apply_delay is set, so after a failover this standby acknowledges no commits until the delay has passed. Set it to 0, or run 'ha db mark {server.Facts.Cluster.Self} no-sync'",
                 CanRestore: false);
         }
 
@@ -395,20 +443,6 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             yield return new SettingDrift("login", $"the standby is replicating, but a new connection to the primary would fail: {refusal}", CanRestore: false);
         }
     }
-
-    // PostgreSQL also sets pending_restart where the command line overrides the configuration file, as it does with
-    // Debian's cluster_name. A restart would not change such a setting. StandbyLimits are still reported.
-    private async Task<(string Overrides, string Pending, string Problem)> QuerySettings() =>
-        await server.Session(CancellationToken.None) is not { } session ? ("", "", "") : (
-            await session.QueryText(CommitChecks.OverridesSql, CancellationToken.None),
-            await session.QueryText(
-                "select string_agg(name, ', ' order by name) from pg_settings where pending_restart "
-                + $"and (source <> 'command line' or name in ('{string.Join("', '", StandbyLimits.Names)}'))",
-                CancellationToken.None),
-            await session.QueryText(FileErrorSql, CancellationToken.None) is { Length: > 0 } error
-                ? $"the PostgreSQL configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
-            : await session.QueryBool(IsReadOnlySql, CancellationToken.None)
-                ? "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off" : "");
 
     // A WAL receiver that hangs still counts as streaming, and does not update the primary's position. Assume that
     // the primary has more WAL, so that the lag grows for as long as the receiver makes no progress.

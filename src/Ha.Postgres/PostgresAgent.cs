@@ -29,6 +29,12 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
         PostgresSettings.Read(parameters);
 
     /// <inheritdoc/>
+    protected override Task<(int Code, string Reason)> Operate(
+        DatabaseInstance instance, AgentRequest request, CancellationToken cancel) =>
+        ((PostgresAdapter)instance.Adapter)
+            .Leader.Operate(instance, request, () => base.Operate(instance, request, cancel));
+
+    /// <inheritdoc/>
     protected override string UserOf(PostgresSettings settings) => settings.User;
 
     /// <inheritdoc/>

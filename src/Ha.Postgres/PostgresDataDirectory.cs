@@ -233,11 +233,12 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     public bool Set(params IReadOnlyList<(string Name, string? Value)> values)
     {
         var before = ReadText(AutoFile);
-        var after = ServerConfiguration.WithSettings(before, values);
-        if (after == before)
+        if (ServerConfiguration.HasSettings(before, values))
         {
             return false;
         }
+
+        var after = ServerConfiguration.WithSettings(before, values);
 
         // Where a standby connects to is set again after every start, so that change need not delay a failover.
         Write(AutoFile, after, mustSurvive: !values.Any(value => value.Name == "primary_conninfo"));
@@ -371,6 +372,39 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     /// <summary>The contents of <c>postgresql.auto.conf</c>, which both the agent and ALTER SYSTEM write.</summary>
     public string Settings => ReadText(AutoFile);
 
+    /// <summary>The settings with the TLS options that the server's own connections have.</summary>
+    public PostgresSettings RemoteSettings
+    {
+        get
+        {
+            var options = ServerConfiguration.AddedParameters(Settings);
+
+            // The daemon opens these files as root, so the account must not be able to name one that it cannot read.
+            string? Readable(string option, string usual) =>
+                PathOf(options.GetValueOrDefault(option) ?? $"{account.Home}/.postgresql/{usual}") is var path
+                && account.Impersonate(() => CanRead(path)) ? path : null;
+            return settings with
+            {
+                Tls = new(
+                    options.GetValueOrDefault("sslmode"), Readable("sslrootcert", "root.crt"), Readable("sslcert", "postgresql.crt"),
+                    Readable("sslkey", "postgresql.key"), options.GetValueOrDefault("sslpassword")),
+            };
+        }
+    }
+
+    private static bool CanRead(string path)
+    {
+        try
+        {
+            using var file = File.Exists(path) ? File.OpenHandle(path) : null;
+            return file is not null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     private string PathOf(string name) => System.IO.Path.Combine(settings.Data, name);
 
     /// <summary>Returns a file's contents, or empty if it does not exist.</summary>
@@ -386,6 +420,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     });
 
-    private void Write(string name, string text, bool mustSurvive = true) =>
+    /// <summary>Replaces a file atomically.</summary>
+    public void Write(string name, string text, bool mustSurvive = true) =>
         account.Impersonate(() => DurableFile.Write(PathOf(name), text, mustSurvive));
 }

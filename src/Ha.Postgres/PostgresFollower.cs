@@ -11,7 +11,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         "This node needs a full copy of the primary's data. The cluster makes one if the resource parameter 'rejoin' is 'clone'; otherwise run 'ha db reclone'";
 
     private static readonly TimeSpan s_divergedAfter = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_jobTimeout = TimeSpan.FromHours(12);
+    private static readonly TimeSpan s_jobTimeout = TimeSpan.FromDays(20);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_loginInterval = TimeSpan.FromSeconds(30);
 
@@ -99,7 +99,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// connection survives a change of the password, which would otherwise go unnoticed.</summary>
     public string LoginError() => server.Facts.Record is not { } record ? "" : _login.Poll(async () =>
         await ReplicationProbe.Run(
-            server.Settings, server.Facts.Cluster.AddressOf(record.Primary), from: null, CancellationToken.None)
+            server.Remote, server.Facts.Cluster.AddressOf(record.Primary), from: null, CancellationToken.None)
             is ReplicationAnswer.Refused refused ? ErrorOf(record.Primary, refused) : "");
 
     /// <summary>Keeps a running standby pointed at the current primary, and detects if it cannot stream.</summary>
@@ -119,14 +119,13 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         Repoint();
-        if (server.HasSlots && await server.Session(cancel) is { } session)
+        var followers = server.Followers;
+        if ((server.HasSlots || !followers.IsEmpty) && await server.Session(cancel) is { } session)
         {
-            // Drop the slots left from when this server was a primary or a promotion candidate. They would retain WAL
-            // forever.
-            const string own = $"from pg_replication_slots where {ServerConfiguration.OwnSlots}";
-            await session.Execute(
-                $"select pg_drop_replication_slot(slot_name) {own} and not active", TimeSpan.FromSeconds(5), cancel);
-            server.HasSlots = await session.QueryBool($"select exists (select {own})", cancel);
+            // The slots left from when this server was a primary or a promotion candidate would retain WAL forever.
+            await session.Execute(PostgresPrimaryLoop.SlotsSql(followers), TimeSpan.FromSeconds(5), cancel);
+            server.HasSlots = await session.QueryBool(
+                $"select exists (select from pg_replication_slots where {ServerConfiguration.OwnSlots})", cancel);
         }
 
         if (status.IsStreaming)
@@ -142,7 +141,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
         else if (facts.IsPrimaryUp)
         {
-            await ResumeReplay(cancel);
+            await server.ResumeReplay(cancel);
             await server.TerminateBlockingSessions(cancel);
         }
 
@@ -156,23 +155,13 @@ internal sealed class PostgresFollower(PostgresServer server)
 
         // A standby with a full disk has only run out of space for WAL.
         if (server.Time.GetElapsedTime(_streamedAt) >= s_divergedAfter && server.DiskWarning().Length == 0
-            && !await server.IsReplaying(cancel) && await ProbePrimary(record.Primary, status, cancel) is { } refusal)
+            && !await server.IsReplaying(cancel) && await ProbePrimary(server.Source!, status, cancel) is { } refusal
+            && !(refusal.IsRemoved && server.Restore.RequireArchive()))
         {
             _diverged = (record.PromotionId, new Divergence($"the standby cannot stream from the primary ({refusal.Text})")
             {
                 CanRewind = !refusal.IsRemoved,
             });
-        }
-    }
-
-    // A standby does not reconnect while its replay is paused, and the primary's commits may be waiting for it.
-    private async Task ResumeReplay(CancellationToken cancel)
-    {
-        if (await server.Session(cancel) is { } session
-            && await session.QueryBool("select pg_is_wal_replay_paused()", cancel))
-        {
-            server.Log("resuming the paused WAL replay, because the standby does not reconnect to the primary while replay is paused");
-            await session.Execute("select pg_wal_replay_resume()", TimeSpan.FromSeconds(5), cancel);
         }
     }
 
@@ -182,7 +171,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         string primary, PostgresStatus status, CancellationToken cancel)
     {
         _probe ??= ReplicationProbe.Run(
-            server.Settings, server.Facts.Cluster.AddressOf(primary),
+            server.Remote, server.Facts.Cluster.AddressOf(primary),
             new WalPosition(server.DataDirectory.LatestTimeline(), status.Lsn), cancel);
         if (!_probe.IsCompleted)
         {
@@ -229,8 +218,8 @@ internal sealed class PostgresFollower(PostgresServer server)
         var (facts, self) = (server.Facts, server.Facts.Cluster.Self);
         var primary = facts.Record?.Primary;
         server.SetPrimary(
-            primary is null || primary == self ? null : facts.Cluster.AddressOf(primary),
-            ("primary_slot_name", ServerConfiguration.SlotOf(self)),
+            primary is null || primary == self ? null : facts.Cluster.AddressOf(server.Source ?? primary),
+            ("primary_slot_name", server.OwnSlot),
             // Set in the file rather than on the command line, because pg_rewind starts the server itself and requires
             // this setting.
             ("wal_log_hints", "on"));
@@ -342,11 +331,16 @@ internal sealed class PostgresFollower(PostgresServer server)
         // Chosen data and data with WAL of its own stay on their timeline, and read the WAL archive only if they are a
         // backup that needs recovery.
         var isIsolated = server.IsChosen || server.HasOwnLog;
-        var error = await server.Programs.Start(
-            isIsolated && own > 0 ? own : null, cancel, readsArchive: !isIsolated || server.DataDirectory.IsBackup);
+        var readsArchive = (server.Restore.Launch() && !isIsolated) || server.DataDirectory.IsBackup;
+        var error = await server.Programs.Start(isIsolated && own > 0 ? own : null, cancel, readsArchive);
         _streamedAt = server.Time.GetTimestamp();
-        return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
-            : $"the server exited during startup: {server.DataDirectory.ReadLastError()}";
+        if (error.Length > 0 || !await server.WaitForProcess(s_appearTimeout))
+        {
+            return error.Length > 0 ? error : $"the server exited during startup: {server.DataDirectory.ReadLastError()}";
+        }
+
+        PostgresPrograms.ProtectFromOomKiller(server.Process.Id);
+        return "";
     }
 
     /// <summary>Stops the server and runs pg_rewind.</summary>
@@ -366,6 +360,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         server.Process.RemoveStaleLocks(server.Settings.SocketDirectory, server.Settings.Port);
+        await server.Archive.Unlink();
         server.Log($"rewinding this node's data with pg_rewind, so that it can follow the timeline of {primary}");
         _damaged = new Divergence("pg_rewind did not complete");
         var hadCrashed = server.DataDirectory.State() == DataState.PrimaryCrashed;
@@ -400,7 +395,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     /// otherwise from the primary.</summary>
     public async Task<RepairResult> Clone(string keptName, CancellationToken cancel)
     {
-        var (record, settings) = (server.Facts.Record!, server.Settings);
+        var (record, settings) = (server.Facts.Record!, server.Remote);
         var address = server.Facts.Cluster.AddressOf(record.Primary);
         var tablespaces = (await ReplicationProbe.Tablespaces(settings, address, cancel))
             .Union(server.DataDirectory.Tablespaces, StringComparer.Ordinal).ToList();
@@ -433,7 +428,8 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         (_diverged, _damaged, _wasLaunched, _isStarting) = (null, null, false, false);
-        _dropsRestoreCommand = _wasRestored && ServerConfiguration.ValueOf(own, "restore_command").Length == 0;
+        _dropsRestoreCommand = _wasRestored && !settings.Shared.ContainsKey("restore_command")
+            && ServerConfiguration.ValueOf(own, "restore_command").Length == 0;
         server.Checkpoint.Clear();
         server.DataDirectory.Set(ServerConfiguration.KeptParameters(own));
         server.DataDirectory.MarkStandby();
@@ -443,7 +439,7 @@ internal sealed class PostgresFollower(PostgresServer server)
     private async Task<bool> RestoreBackup(string command, SyncRecord record, string keptName, CancellationToken cancel)
     {
         var address = server.Facts.Cluster.AddressOf(record.Primary);
-        if (await ReplicationProbe.Run(server.Settings, address, from: null, cancel)
+        if (await ReplicationProbe.Run(server.Remote, address, from: null, cancel)
             is not ReplicationAnswer.Accepted primary)
         {
             return false;
@@ -463,8 +459,9 @@ internal sealed class PostgresFollower(PostgresServer server)
     private async Task<string> StopForRepair(string primary, CancellationToken cancel)
     {
         var answer = await ReplicationProbe.Run(
-            server.Settings, server.Facts.Cluster.AddressOf(primary), from: null, cancel);
+            server.Remote, server.Facts.Cluster.AddressOf(primary), from: null, cancel);
         return ErrorOf(primary, answer) is { Length: > 0 } error ? error
-            : await server.Terminate(s_stopTimeout) == StopOutcome.Stuck ? "a PostgreSQL process is still running after SIGKILL" : "";
+            : await server.Terminate(s_stopTimeout) == StopOutcome.Stuck ? "a PostgreSQL process is still running after SIGKILL"
+            : await server.Archive.Save(cancel);
     }
 }

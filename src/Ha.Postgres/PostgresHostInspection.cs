@@ -66,6 +66,8 @@ public static class PostgresHostInspection
             findings.AddRange(await Version(dataDirectory, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
             findings.AddRange(Patroni(EnabledUnits));
+            findings.AddRange(OwnUnits(EnabledUnits, settings.ConfigFile));
+            settings = dataDirectory.RemoteSettings;
             var file = settings.ConfigFile ?? Path.Combine(settings.Data, "postgresql.conf");
             findings.AddRange(HostFinding.OfPort(account.Impersonate(() => ConfiguredPort(file)), settings.Port));
         }
@@ -97,6 +99,7 @@ public static class PostgresHostInspection
         return !files.HasData ? DataPlans.Empty(settings.Data)
             : files.Settings.Contains($"'{ServerConfiguration.SlotPrefix}", StringComparison.Ordinal)
                 || files.Settings.Contains("synchronous_standby_names = 'ANY ", StringComparison.Ordinal)
+                || files.ReadText(LastRoleFile.Name).StartsWith("primary on ", StringComparison.Ordinal)
                 || files.Control().Control is not { } control ? ""
             : DataPlans.Filled(
                 settings.Data,
@@ -143,6 +146,20 @@ public static class PostgresHostInspection
             .Order(StringComparer.Ordinal).Select(unit => new HostFinding(
                 OtherStarter, $"systemd starts {unit} at boot, and Patroni could then start or promote this server outside the cluster's control",
                 $"if Patroni manages this database, pause Patroni, and run 'systemctl disable --now {unit}' and 'systemctl mask {unit}'"));
+
+    /// <summary>Returns a finding for each unit of the distribution that starts PostgreSQL at boot.</summary>
+    public static IEnumerable<HostFinding> OwnUnits(string directory, string? config)
+    {
+        // Debian's unit starts only the clusters whose start.conf says "auto".
+        var start = Path.Combine(Path.GetDirectoryName(config) ?? "/", "start.conf");
+        var isAutomatic = config is null
+            || (File.Exists(start) && File.ReadLines(start).Any(line => line.Trim() == "auto"));
+        return !isAutomatic || !Directory.Exists(directory) ? []
+            : Directory.GetFileSystemEntries(directory, config is null ? "postgresql-*.service" : "postgresql.service")
+                .Select(path => SafeText.Of(Path.GetFileName(path))).Select(unit => new HostFinding(
+                    OtherStarter, $"systemd starts {unit} at boot, so a former primary could accept writes outside the cluster's control",
+                    $"run 'systemctl disable {unit}'"));
+    }
 
     private static async Task<ValueList<HostFinding>> Version(
         PostgresDataDirectory dataDirectory, PostgresSettings settings, ServerAccount account, CancellationToken cancel)

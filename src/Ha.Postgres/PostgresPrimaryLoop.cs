@@ -18,6 +18,8 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     // How often slots are checked. A slot that the server has invalidated must be recreated before its standby returns.
     private static readonly TimeSpan s_slotInterval = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan s_flushStall = TimeSpan.FromSeconds(20);
+
     private readonly StallTimer _stall = new(server.Time);
     private SyncList? _applied;
     private ulong? _appliedFrom;
@@ -44,6 +46,21 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     /// <summary>The value of <c>synchronous_standby_names</c> that the agent last set.</summary>
     public string AppliedNames => _applied?.Text ?? "";
 
+    /// <summary>The standbys that may be promoted next.</summary>
+    public ValueList<string> Standbys => _applied?.Standbys ?? [];
+
+    /// <summary>Runs a checkpoint, and waits for as long as it keeps writing.</summary>
+    public async Task FlushBuffers()
+    {
+        var (writing, deadline) = (Checkpoint(endsSegment: false), new ProgressDeadline(server, s_flushStall));
+        ulong Written() =>
+            ProcessActivity.MebibytesWritten(ProcessActivity.ChildrenOf(server.Process.Id, "checkpointer"));
+        while (!writing.IsCompleted && !deadline.HasPassed(Written))
+        {
+            await Task.WhenAny(writing, Task.Delay(s_reloadDelay, server.Time));
+        }
+    }
+
     /// <summary>True if the server has had time to load <see cref="AppliedNames"/>, but uses another value.</summary>
     public bool HasLostList(PostgresStatus status) => _applied is not null && status.SyncNames != _applied.Text
         && server.Time.GetElapsedTime(_changedAt) > s_listChangeDelay;
@@ -60,8 +77,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     // Periodically ensures a replication slot for every other node, so that a returning standby finds the WAL it needs.
     private async Task CheckSlots(CancellationToken cancel)
     {
-        var cluster = server.Facts.Cluster;
-        var nodes = cluster.Nodes.Where(node => node != cluster.Self).ToValueList();
+        var nodes = server.Followers;
         if ((nodes == _slotsFor && server.Time.GetElapsedTime(_slotsAt) < s_slotInterval)
             || await server.Session(cancel) is not { } session)
         {
@@ -95,7 +111,10 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         if (_checkpoint is null)
         {
             server.LastRole.RecordPrimary(isDurable: true);
-            _checkpoint = Checkpoint();
+            _checkpoint = Checkpoint(endsSegment: _promotedAt is not null);
+
+            // A standby outside the cluster would inherit this node's name and slot with its base backup.
+            server.SetPrimary(null, ("primary_slot_name", null));
             if (ServerConfiguration.ValueOf(server.DataDirectory.Settings, "wal_log_hints") != "on")
             {
                 // An adopted primary needs this for its own rewind. The server then reports the pending restart.
@@ -110,9 +129,17 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
         }
     }
 
-    private async Task Checkpoint()
+    private async Task Checkpoint(bool endsSegment)
     {
         using var session = await PostgresSession.Open(server.Settings, server.Account, "ha:postgresql checkpoint");
+        if (endsSegment)
+        {
+            // With archiving, the next promotion renames its last segment to .partial. If this timeline also began in
+            // that segment, a consumer that is still on the previous one could never continue.
+            const string sql = "select pg_switch_wal()::text where current_setting('archive_mode') <> 'off'";
+            await session.Execute(sql, s_flushStall, CancellationToken.None);
+        }
+
         await session.Execute("checkpoint", TimeSpan.FromMinutes(10), CancellationToken.None);
     }
 

@@ -86,10 +86,71 @@ internal sealed class PostgresPrograms(
         // pg_ctl passes these options to a shell, so they must be quoted.
         var options = string.Join(' ', arguments.Select(word =>
             $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"));
+        var environment = dataDirectory.Environment();
+        environment.TryAdd("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj");
         return await Run(
             "pg_ctl",
             ["start", "-W", "-s", "-D", settings.Data, "-l", dataDirectory.StartLog, "-o", options],
-            dataDirectory.Environment(), s_startTimeout, CancellationToken.None);
+            environment, s_startTimeout, CancellationToken.None);
+    }
+
+    /// <summary>Makes the kernel kill a backend rather than the postmaster, as Debian's unit does. The backends reset
+    /// their own score.</summary>
+    public static void ProtectFromOomKiller(int postmaster)
+    {
+        try
+        {
+            File.WriteAllText($"/proc/{postmaster}/oom_score_adj", "-900");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A container may not allow it.
+        }
+    }
+
+    /// <summary>Returns which parameter has changed since the agent started the server, or empty.</summary>
+    public string WhyOutdated(int postmaster)
+    {
+        var arguments = ServerProcess.TitleOf(postmaster).Split('\0');
+        if (!arguments.Contains($"cluster_name={node}"))
+        {
+            return "";
+        }
+
+        var config = Array.Find(arguments, word => word.StartsWith("config_file=", StringComparison.Ordinal));
+        return config != Config.LastOrDefault() ? "the parameter config has changed"
+            : FileStatus.Of(arguments[0]) is { } running && FileStatus.Of($"{dataDirectory.BinDirectory}/postgres")?.IsSameAs(running) == false
+                ? "the parameter bindir has changed" : "";
+    }
+
+    /// <summary>Returns PostgreSQL's objection to a configuration file, or empty.</summary>
+    public async Task<string> CheckConfiguration(string path, CancellationToken cancel)
+    {
+        // In the real data directory, postgresql.auto.conf would hide the values that it also sets.
+        var end = await account.Run(
+            Path.Combine(dataDirectory.BinDirectory, "postgres"), ["-C", "port", "-D", "/", "-c", $"config_file={path}"],
+            s_noEnvironment, s_startTimeout, cancel);
+        var line = end.Errors.Split('\n').FirstOrDefault(text => !text.Contains("/postgresql.auto.conf", StringComparison.Ordinal), "");
+        return end.ExitCode == 0 ? "" : SafeText.Of($"PostgreSQL reports: {line.Split(":  ", 2)[^1].Split(" in file ")[0]}");
+    }
+
+    /// <summary>Runs <c>archive_command</c> for a file, as the server would. Returns an error, or empty.</summary>
+    public async Task<string> Archive(string path)
+    {
+        var (command, limit) = (await Setting("archive_command", CancellationToken.None), TimeSpan.FromMinutes(5));
+        if (command is "" or "(disabled)" || path.Any(
+            letter => !char.IsAsciiLetterOrDigit(letter) && !"/._-".Contains(letter, StringComparison.Ordinal)))
+        {
+            return "there is no archive_command that can take this path, so archive these files by hand";
+        }
+
+        var expanded = string.Join('%', command.Split("%%").Select(part =>
+            part.Replace("%p", path, StringComparison.Ordinal)
+                .Replace("%f", Path.GetFileName(path), StringComparison.Ordinal)));
+        var environment = dataDirectory.Environment();
+        environment["PGDATA"] = settings.Data;
+        var end = await account.Run("/bin/sh", ["-c", $"cd \"$PGDATA\" || exit\n{expanded}"], environment, limit, CancellationToken.None);
+        return ErrorOf("archive_command", end, limit).TrimEnd(':', ' ');
     }
 
     /// <summary>Runs pg_rewind to remove changes that the primary never had.</summary>
@@ -162,7 +223,10 @@ internal sealed class PostgresPrograms(
         string address, IReadOnlyList<string> tablespaces, string keptName, TimeSpan timeout,
         CancellationToken cancel) => Replace(tablespaces, keptName, async copy => await Run(
             "pg_basebackup",
-            ["-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. copy.Arguments],
+            [
+                "-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. Rate,
+                .. copy.Arguments,
+            ],
             await ClientEnvironment(address, cancel), timeout, cancel));
 
     /// <summary>Runs the resource's <c>clone_command</c> and replaces the local data with the backup that it
@@ -243,9 +307,8 @@ internal sealed class PostgresPrograms(
         return StandbyLimits.Arguments(control.Output, _limits!.Value.Values);
     }
 
-    // Reads a setting from the configuration files with "postgres -C", without starting the server. Returns empty on
-    // failure.
-    private async Task<string> Setting(string name, CancellationToken cancel)
+    /// <summary>Reads a setting from the configuration files, without a server. Returns empty on failure.</summary>
+    public async Task<string> Setting(string name, CancellationToken cancel)
     {
         var end = await account.Run(
             Path.Combine(dataDirectory.BinDirectory, "postgres"), ["-C", name, "-D", settings.Data, .. Config], s_noEnvironment, s_startTimeout,
@@ -258,6 +321,8 @@ internal sealed class PostgresPrograms(
             : await Run(
                 "postgres", ["--single", "-F", "-D", settings.Data, .. Config, "template1"], s_noEnvironment, timeout, cancel);
 
+    private string[] Rate => settings.CloneRate > 0 ? [FormattableString.Invariant($"--max-rate={settings.CloneRate}M")] : [];
+
     private string[] Config => settings.ConfigFile is { } file ? ["-c", $"config_file={file}"] : [];
 
     // Uses a separate application_name. Under the node's name, the primary would count a running backup as a
@@ -269,7 +334,7 @@ internal sealed class PostgresPrograms(
     {
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["PGOPTIONS"] = await ReplicationProbe.OptionsFor(settings, address, cancel),
+            ["PGOPTIONS"] = await ReplicationProbe.OptionsFor(dataDirectory.RemoteSettings, address, cancel),
         };
         if (settings.ReplicationPassword is { } password)
         {

@@ -8,7 +8,11 @@ namespace Ha.Postgres;
 /// recovery.</summary>
 internal sealed class PostgresPromotion(PostgresServer server)
 {
-    private const string ReadsArchiveSql = "select exists (select from pg_stat_activity where wait_event = 'RestoreCommand')";
+    // The promotion itself replays less than this without a noticeable delay.
+    private const ulong SmallBacklog = 1 << 20;
+
+    // A site that is cut off may fail over meanwhile, and two sites must never use one timeline number.
+    private const int TimelinesOfOtherSite = 8;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
@@ -46,9 +50,81 @@ internal sealed class PostgresPromotion(PostgresServer server)
         // The record may still have the timeline that its primary was on before its promotion.
         _usedTimelines = server.Facts is { AcceptedLoss: not null, Record: { } last } && last.SystemId == own.SystemId
             ? (Math.Max(own.Position.Timeline, 1), last.Reached.Timeline + 1) : default;
+        if (server.Facts.Option(DatabaseNames.Site) == SiteRules.Forced)
+        {
+            var highest = Math.Max(own.Position.Timeline, server.Site.Known.Timeline);
+            _usedTimelines = (own.Position.Timeline, highest + TimelinesOfOtherSite);
+        }
+
+        // The received WAL can end inside a record. After a restart, the server would seem to have lost that part.
+        var replayed = own.Position with { Lsn = own.Position.Lsn - (server.LastStatus?.Backlog ?? 0) };
         List = SyncListMachine.AtPromotion(own.Node, record, server.Settings.Rule, server.EligibleNodes);
-        return SyncListMachine.PromotionRecord(own.Node, record, List, own.Position);
+        return SyncListMachine.PromotionRecord(own.Node, record, List, replayed);
     }
+
+    /// <summary>See <see cref="IDatabaseAdapter.ApplyBacklog"/>. A promotion itself ends a configured delay.</summary>
+    public async Task<string> ApplyBacklog(TimeSpan limit, CancellationToken cancel)
+    {
+        var deadline = new ProgressDeadline(server, limit);
+        var status = server.LastStatus;
+        while (status is { Backlog: > SmallBacklog, IsDelayed: false })
+        {
+            if (server.Restore.WhyStuck() is [_, ..] stuck)
+            {
+                return stuck;
+            }
+
+            if (!await server.IsReplaying(cancel))
+            {
+                break;
+            }
+
+            if (deadline.HasPassed(ReplayProgress))
+            {
+                // A standby that has replayed everything keeps asking the archive for more.
+                return server.Restore.Command != 0 ? "" : Stalled(limit);
+            }
+
+            await server.ResumeReplay(cancel);
+            await server.TerminateBlockingSessions(cancel);
+            await Task.Delay(s_wakeDelay * 2, server.Time, cancel);
+            status = await server.QueryStatus(cancel);
+        }
+
+        return "";
+    }
+
+    /// <summary>Runs a step of the promotion. If the archive hangs, restarts the server without it and repeats the
+    /// step. The archive has no acknowledged transaction that the synchronous standbys lack.</summary>
+    public async Task<string> OrWithoutArchive(
+        Func<Task<string>> step, Func<CancellationToken, Task<string>> launch, TimeSpan limit, CancellationToken cancel)
+    {
+        var error = await step();
+        if (error != RestoreWatch.Hangs)
+        {
+            return error;
+        }
+
+        server.Log(error);
+        server.RestartTimeout?.Invoke();
+        error = await server.Terminate(limit) == StopOutcome.Stuck ? error : await launch(cancel);
+        var deadline = new ProgressDeadline(server, limit);
+        while (error.Length == 0 && await server.QueryStatus(cancel) is null)
+        {
+            error = !server.Process.Find() || deadline.HasPassed(ReplayProgress) ? server.LastError : "";
+            await Task.Delay(s_wakeDelay, server.Time, cancel);
+        }
+
+        return error.Length > 0 ? error : await step();
+    }
+
+    private static string Stalled(TimeSpan limit) =>
+        $"the server is still in recovery, and its WAL replay has not advanced for {limit.TotalSeconds:0} s. Check its disks and its log";
+
+    // The startup process names the current segment in its title, also while the server accepts no connections.
+    private ulong ReplayProgress() => (server.LastStatus?.Progress.Applied
+        ?? (uint)server.Process.TitlesOf("startup").GetHashCode(StringComparison.Ordinal))
+        + ProcessActivity.MebibytesWritten(ProcessActivity.ChildrenOf(server.Process.Id, "startup"));
 
     /// <summary>Puts <see cref="List"/> into effect. Returns an error message, or empty on success.</summary>
     public Task<string> RequireStandbys(TimeSpan limit, CancellationToken cancel)
@@ -85,13 +161,14 @@ internal sealed class PostgresPromotion(PostgresServer server)
     public async Task<string> Fetch(PromotionAnswer.AfterCatchUp after, CancellationToken cancel)
     {
         var cluster = server.Facts.Cluster;
+        var deadline = new ProgressDeadline(server, s_fetchTimeout);
         var began = server.Time.GetTimestamp();
         if (server.Facts.Record?.Primary == cluster.Self)
         {
             // A primary that crashed before its first checkpoint accepts connections while it replays its own WAL.
             while (server.Checkpoint.IsPending && await server.IsReplaying(cancel))
             {
-                if (server.Time.GetElapsedTime(began) > s_fetchTimeout)
+                if (await server.QueryStatus(cancel) is null || deadline.HasPassed(ReplayProgress))
                 {
                     return $"{after.Node} reports newer data, but this node cannot fetch it yet, because the local server has not finished replaying its own WAL. Wait for the replay to finish";
                 }
@@ -115,7 +192,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
         }
 
         server.SetPrimary(cluster.AddressOf(after.Node), ("primary_slot_name", null));
-        while (server.Time.GetElapsedTime(began) < s_fetchTimeout)
+        while (!deadline.HasPassed(() => ReplayProgress() + (server.LastStatus?.Lsn ?? 0)))
         {
             if (await server.GetDataReport(cancel) is { } own && own.Position >= after.Position)
             {
@@ -124,13 +201,14 @@ internal sealed class PostgresPromotion(PostgresServer server)
 
             if (server.Time.GetElapsedTime(began) > PostgresServer.QueryGrace)
             {
+                await server.ResumeReplay(cancel);
                 await server.TerminateBlockingSessions(cancel);
             }
 
             await Task.Delay(s_pollInterval, server.Time, cancel);
         }
 
-        return $"{after.Node} has newer data (replication position {after.Position.Describe()}), but did not send it within {s_fetchTimeout.TotalSeconds:0} s";
+        return $"{after.Node} has newer data (replication position {after.Position.Describe()}), but has sent nothing for {s_fetchTimeout.TotalSeconds:0} s";
     }
 
     private async Task CreateSlots(CancellationToken cancel)
@@ -186,6 +264,7 @@ internal sealed class PostgresPromotion(PostgresServer server)
     /// <summary>Ends recovery. Returns an error message, or empty on success.</summary>
     public async Task<string> Promote(TimeSpan limit, CancellationToken cancel)
     {
+        server.Checkpoint.Clear();
         server.LastRole.RecordPrimary(isDurable: false);
         server.DataDirectory.ReserveTimelines(_usedTimelines.Current, _usedTimelines.Last);
         if (await server.Session(cancel) is not { } session)
@@ -201,19 +280,25 @@ internal sealed class PostgresPromotion(PostgresServer server)
             }
 
             var began = server.Time.GetTimestamp();
-            var poke = s_wakeDelay;
+            var (poke, deadline) = (s_wakeDelay, new ProgressDeadline(server, limit));
             while (await session.QueryBool("select pg_is_in_recovery()", cancel))
             {
                 var waited = server.Time.GetElapsedTime(began);
-                if (waited > limit)
+                if (deadline.HasPassed(() => ReplayProgress() + (ulong)server.Restore.Command))
                 {
-                    return $"the server was told to promote, but is still in recovery after {limit.TotalSeconds:0} s" + (await session.QueryBool(ReadsArchiveSql, cancel)
-                        ? ", because its restore_command does not return. Make the WAL archive reachable, or remove that setting" : "");
+                    return Stalled(limit);
                 }
 
                 if (waited > PostgresServer.QueryGrace)
                 {
+                    if (server.Restore.WhyStuck() is [_, ..] stuck)
+                    {
+                        return stuck;
+                    }
+
+                    await server.QueryStatus(cancel);
                     await server.TerminateBlockingSessions(cancel);
+                    await Task.Delay(s_wakeDelay * 2, server.Time, cancel);
                 }
 
                 if (waited > poke)

@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Resources.Linux.Processes;
 using Npgsql;
 
 namespace Ha.Postgres;
@@ -19,13 +18,39 @@ internal sealed class PostgresServer : DatabaseServer
     private int _configured;
 
     public PostgresServer(PostgresSettings settings, ServerContext context)
-        : base(context, settings.Data, programs: null)
+        : base(context with { Facts = new(new SiteFacts(context.Facts), context.Facts.Resource) }, settings.Data,
+            programs: null)
     {
+        (Archive, Restore) = (new PendingArchive(this), new RestoreWatch(this));
         Checkpoint = new LastCheckpoint(this);
         UpdateSettings(settings);
     }
 
     public LastCheckpoint Checkpoint { get; }
+
+    public PendingArchive Archive { get; }
+
+    public RestoreWatch Restore { get; }
+
+    public SiteFacts Site => (SiteFacts)Facts.Cluster;
+
+    /// <summary>The settings for connections to other servers.</summary>
+    public PostgresSettings Remote => DataDirectory.RemoteSettings;
+
+    /// <summary>The processes that last sent to logical consumers.</summary>
+    public IReadOnlyList<int> LogicalSenders { get; set; } = [];
+
+    /// <summary>The node that this standby must stream from; null before the first promotion.</summary>
+    public string? Source => SourceOf(Facts.Cluster.Self);
+
+    /// <summary>The nodes that must stream from this server.</summary>
+    public ValueList<string> Followers => Facts.Cluster.Nodes
+        .Where(node => node != Facts.Cluster.Self && SourceOf(node) == Facts.Cluster.Self).ToValueList();
+
+    /// <summary>The slot that this standby uses on its source. Two sites may have the same node names.</summary>
+    public string OwnSlot => ServerConfiguration.SlotOf(Facts.Cluster.Self) is var slot && Site.IsFollowing
+        && Source == Facts.Record?.Primary
+        ? UpstreamProbe.SlotPrefix + slot[ServerConfiguration.SlotPrefix.Length..] : slot;
 
     public PostgresSettings Settings { get; private set; }
 
@@ -49,6 +74,9 @@ internal sealed class PostgresServer : DatabaseServer
 
     /// <summary>True if the server rejected the agent's latest connection because it had no free one.</summary>
     public bool IsFull { get; private set; }
+
+    /// <summary>True if the last new connection got no answer, neither on the socket nor over TCP.</summary>
+    public bool IsUnreachable { get; set; }
 
     private bool MayStream =>
         LogRules.MayStream(Facts.AcceptedLoss, Facts.UncheckedAfter, HasOwnLog) && !Checkpoint.IsPending;
@@ -149,6 +177,17 @@ internal sealed class PostgresServer : DatabaseServer
             "select exists (select from pg_stat_activity where backend_type = 'startup' "
             + "and wait_event in ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream'))", cancel);
 
+    /// <summary>Ends a pause of the replay, during which a standby does not reconnect.</summary>
+    public async Task ResumeReplay(CancellationToken cancel)
+    {
+        if (await Session(cancel) is { } session
+            && await session.QueryBool("select pg_is_wal_replay_paused()", cancel))
+        {
+            Log("resuming the paused WAL replay, because the standby does not reconnect to the primary while replay is paused");
+            await session.Execute("select pg_wal_replay_resume()", TimeSpan.FromSeconds(5), cancel);
+        }
+    }
+
     /// <summary>Ends the sessions for which a standby's replay is waiting. Until replay continues, the standby can
     /// neither be promoted nor connect to a primary, and <c>max_standby_streaming_delay</c> may be unlimited.</summary>
     public async Task TerminateBlockingSessions(CancellationToken cancel)
@@ -187,7 +226,7 @@ internal sealed class PostgresServer : DatabaseServer
     public override void ClearStatus()
     {
         CloseSession();
-        LastStatus = null;
+        (LastStatus, IsUnreachable) = (null, false);
         base.ClearStatus();
     }
 
@@ -198,7 +237,6 @@ internal sealed class PostgresServer : DatabaseServer
     /// them yet, because a reload costs time in every server process.</summary>
     public void Configure(params IReadOnlyList<(string Name, string? Value)> values)
     {
-        const int hangUp = 1;
         if (DataDirectory.Set(values))
         {
             _configured = 0;
@@ -208,18 +246,22 @@ internal sealed class PostgresServer : DatabaseServer
         // while starting.
         if (Process.IsAlive() && Process.Id != _configured)
         {
-            Process.Signal(hangUp);
+            Reload();
             _configured = Process.Id;
         }
     }
+
+    /// <summary>Makes the server read its configuration files, with SIGHUP.</summary>
+    public void Reload() => Process.Signal(1);
 
     /// <summary>Points the standby at the given address, or disconnects it if the address is null or streaming could
     /// damage its data, and applies any additional settings.</summary>
     public void SetPrimary(string? address, params IReadOnlyList<(string Name, string? Value)> more)
     {
         DataDirectory.WritePasswordFile();
+        var name = Site.IsFollowing ? $"site:{Facts.Cluster.Self}" : Facts.Cluster.Self;
         Configure([.. ServerConfiguration.StandbySettings(
-            DataDirectory.Settings, Settings, Facts.Cluster.Self, address is not null && MayStream ? address : null),
+            DataDirectory.Settings, Settings, name, address is not null && MayStream ? address : null),
             .. more]);
     }
 
@@ -295,15 +337,10 @@ internal sealed class PostgresServer : DatabaseServer
         }
     }
 
-    /// <summary>Requests a fast shutdown, and kills the server only when the time limit is nearly used up. A busy
-    /// server can take minutes to flush its buffers, but a killed one needs crash recovery and possibly
-    /// pg_rewind.</summary>
-    /// <param name="limit">The total time allowed.</param>
+    /// <summary>Stops the server; see <see cref="PostgresShutdown"/>.</summary>
+    /// <param name="limit">The longest time without progress.</param>
     public async Task<StopOutcome> Terminate(TimeSpan limit)
     {
-        const int interrupt = 2;
-        const int quit = 3;
-        var (grace, outcome) = (MonitorRules.GraceOf(limit), StopOutcome.Clean);
         CloseSession();
         var began = Time.GetTimestamp();
         while (!Process.Find() && Process.IsLaunching() && Time.GetElapsedTime(began) < limit / 2)
@@ -313,83 +350,26 @@ internal sealed class PostgresServer : DatabaseServer
             await Task.Delay(TimeSpan.FromMilliseconds(2), Time);
         }
 
-        if (Process.Find())
-        {
-            Process.Signal(interrupt);
-            if (!await WaitForShutdown(grace))
-            {
-                Log($"the server did not shut down within {grace.TotalSeconds:0} s. It is being killed, and will need crash recovery");
-                outcome = StopOutcome.TimedOut;
-                ReportSlowArchiver();
-                Process.Signal(quit);
-                await WaitForShutdown((limit - grace) / 10);
-            }
-        }
-
-        return await Kill(outcome, limit - Time.GetElapsedTime(began));
+        var outcome = Process.Find() ? await new PostgresShutdown(this).Run(limit) : StopOutcome.Clean;
+        return await Kill(outcome, limit - MonitorRules.GraceOf(limit));
     }
 
     /// <summary>True if the exception is an expected failure of the server or its connection rather than a
     /// bug.</summary>
     public static bool IsExpected(Exception e) => e is NpgsqlException or IOException or TimeoutException
-        or InvalidOperationException or ObjectDisposedException or System.Net.Sockets.SocketException;
+        or InvalidOperationException or ObjectDisposedException or System.Net.Sockets.SocketException
+        or System.Security.Cryptography.CryptographicException;
 
-    private void ReportSlowArchiver()
-    {
-        if (DataDirectory.Control().Control is { State: DataState.PrimaryAtRest } && Process.HasChild("archiver"))
-        {
-            const string text = "the shutdown waited for archive_command, which is slow or hangs, so ha killed the server before all WAL was archived. "
-                + "The WAL archive may have a gap. Repair archiving, and take a new base backup";
-            Log(text);
-            _ = Facts.PublishEvent(text, CancellationToken.None);
-        }
-    }
+    // A cascading standby cannot acknowledge commits. It returns to the primary while its source does not replicate.
+    private string? SourceOf(string node) =>
+        Facts.Cluster.PermanentAttribute(node, DatabaseNames.ReplicateFrom) is { } source
+        && Facts.IsMarked(node, DatabaseNames.NoSync) && Facts.Cluster.Members.Contains(source)
+        && Facts.Cluster.PermanentAttribute(source, DatabaseNames.ReplicateFrom) is null
+        && Facts.Published(source, DatabaseNames.Lag) is not null ? source : Facts.Record?.Primary;
 
     private void CloseSession()
     {
         var session = Interlocked.Exchange(ref _session, null);
         session?.Dispose();
     }
-
-    private async Task<bool> WaitForShutdown(TimeSpan limit)
-    {
-        var began = Time.GetTimestamp();
-        (string Progress, long At)? drain = null;
-        while (Process.IsAlive())
-        {
-            if (Time.GetElapsedTime(began) > limit)
-            {
-                return false;
-            }
-
-            if (IsPrimaryShutDown())
-            {
-                return true;
-            }
-
-            // After the shutdown checkpoint, the server waits only for its standbys. A WAL sender's process title shows
-            // its progress, so an unchanged title means a stalled standby.
-            if (drain is { } last ? Time.GetElapsedTime(last.At) > Settings.DrainTimeout
-                : DataDirectory.Control().Control is { IsShutDown: true })
-            {
-                var progress = Process.TitlesOf("walsender");
-                if (progress.Length > 0 && progress == drain?.Progress)
-                {
-                    Log("the shutdown is waiting for a standby that is not receiving the remaining WAL, so its WAL sender is being terminated");
-                    Process.SignalChildren(NativeProcess.Terminate, "walsender");
-                }
-
-                drain = (progress, Time.GetTimestamp());
-            }
-
-            await Task.Delay(TimeSpan.FromMilliseconds(2), Time);
-        }
-
-        return true;
-    }
-
-    // True once the shutdown checkpoint is written and the WAL senders have exited. The remaining processes only reject
-    // clients, and do not exit as long as new clients keep connecting.
-    private bool IsPrimaryShutDown() => DataDirectory.Control().Control is { State: DataState.PrimaryAtRest }
-        && !Process.HasChild("checkpointer", "walsender", "archiver");
 }

@@ -20,6 +20,9 @@ internal sealed record PostgresStatus(
     /// <summary>For a standby, the end of the primary's WAL as far as it is known, and the replayed position.</summary>
     public (ulong Received, ulong Applied) Progress { get; init; }
 
+    /// <summary>The bytes that a standby has received, but not replayed.</summary>
+    public ulong Backlog => IsPrimary ? 0 : Lsn - Math.Min(Lsn, Progress.Applied);
+
     /// <summary>The timeline that the WAL receiver is on; 0 until its connection has delivered a message.</summary>
     public long ReceivedTimeline { get; init; }
 
@@ -122,6 +125,7 @@ internal sealed class PostgresSession : IDisposable
     {
         using var locked = await Acquire(cancel);
         await using var command = new NpgsqlCommand(StatusSql, _connection);
+        await command.PrepareAsync(CancellationToken.None);
         await using var reader = await command.ExecuteReaderAsync(CancellationToken.None);
         await reader.ReadAsync(CancellationToken.None);
         var standbys = reader.GetString(5).Split(' ', StringSplitOptions.RemoveEmptyEntries)

@@ -6,6 +6,10 @@ using static Ha.Databases.DatabaseParameters;
 
 namespace Ha.Postgres;
 
+/// <summary>The TLS options of libpq; null for those that are not set.</summary>
+public readonly record struct TlsOptions(
+    string? Mode, string? Authority, string? Certificate, string? Key, string? Password);
+
 /// <summary>The parsed parameters of an <c>ha:postgresql</c> resource.</summary>
 public sealed record PostgresSettings
 {
@@ -17,16 +21,17 @@ public sealed record PostgresSettings
         Parameters =
         [
             new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "bindir", ShortDescription = "The directory of the PostgreSQL binaries, if it is not the Debian or Red Hat default" },
-            new AgentParameter { Name = "config", ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
+            new AgentParameter { Name = "bindir", IsReloadable = true, ShortDescription = "The directory of the PostgreSQL binaries, if it is not the Debian or Red Hat default" },
+            new AgentParameter { Name = "config", IsReloadable = true, ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
             new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "The system account that runs the server, which is also the database superuser" },
             new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "The directory of the server's Unix socket" },
-            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The role that standbys connect as" },
+            new AgentParameter { Name = "replication_user", IsReloadable = true, Default = "replicator", ShortDescription = "The role that standbys connect as" },
             new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of the role that standbys connect as (replication_user)" },
             new AgentParameter
             {
-                Name = "synchronous", Type = "select", Default = "quorum", Words = ["quorum", "off"],
+                Name = "synchronous", IsReloadable = true, Type = "select", Default = "quorum",
+                Words = ["quorum", "off"],
                 ShortDescription = "The replication mode. With 'quorum', commits wait for standbys. With 'off', they do not, "
                     + "and a standby is promoted after a failure only if max_loss (the amount of data that a failover may lose) is set",
             },
@@ -68,6 +73,12 @@ public sealed record PostgresSettings
                 Name = "clone_command", IsReloadable = true,
                 ShortDescription = "A shell command that creates a standby's data by restoring a backup into the directory $HA_TARGET. If it fails, pg_basebackup is used",
             },
+            new AgentParameter { Name = "clone_rate", IsReloadable = true, Type = "integer", ShortDescription = "The highest rate of pg_basebackup, in MiB per second" },
+            new AgentParameter { Name = "settings", IsReloadable = true, ShortDescription = "Lines of postgresql.conf for all servers" },
+            new AgentParameter { Name = "hba", IsReloadable = true, ShortDescription = "Lines that are added to pg_hba.conf on all servers" },
+            new AgentParameter { Name = "ignore_slots", IsReloadable = true, ShortDescription = "The replication slots that need not follow the primary, separated by spaces. * matches any text" },
+            new AgentParameter { Name = "upstream", IsReloadable = true, ShortDescription = "The virtual IP or host name of the other site, which this site follows while it is the standby site" },
+            .. CommonParameters.Metadata,
         ],
         Actions =
         [
@@ -139,11 +150,29 @@ public sealed record PostgresSettings
     /// WAL.</summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>The highest rate of a copy in MiB per second; 0 for no limit.</summary>
+    public int CloneRate { get; init; }
+
+    /// <summary>The settings for all servers.</summary>
+    public ValueMap<string> Shared { get; init; }
+
+    /// <summary>The lines of pg_hba.conf for all servers.</summary>
+    public string AccessRules { get; init; } = "";
+
+    /// <summary>The patterns of the slots that need not follow the primary.</summary>
+    public string IgnoredSlots { get; init; } = "";
+
+    /// <summary>The address of the other site; empty for none.</summary>
+    public string Upstream { get; init; } = "";
+
+    /// <summary>The options for connections to other servers. They come from the server's own configuration.</summary>
+    public TlsOptions Tls { get; init; }
+
     /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
     public static (PostgresSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
         string? Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
-        var error = "";
+        var (shared, error) = SharedConfiguration.Parse(Value("settings") ?? "");
         T Must<T>(string name, string expected, T otherwise, Func<string, T?> read)
             where T : struct
         {
@@ -192,11 +221,18 @@ public sealed record PostgresSettings
             Rejoin = Must<RejoinPolicy>("rejoin", "clone, rewind or none", RejoinPolicy.Clone, RejoinOf),
             MaxLag = Value("max_lag") is null ? null : Must("max_lag", Duration, TimeSpan.Zero, DurationOf),
             CloneCommand = Value("clone_command"),
+            CloneRate = Must("clone_rate", "1 to 1024", 0, Number(1, 1024)),
+            Shared = shared,
+            AccessRules = Value("hba") ?? "",
+            IgnoredSlots = Value("ignore_slots") ?? "",
+            Upstream = Must<bool>("upstream", "an IP address or a host name, without a port", false, IsHost) ? Value("upstream")! : "",
             SilenceTimeout = Must("silence_timeout", Duration, TimeSpan.FromSeconds(5), DurationOf),
             DrainTimeout = Must("drain_timeout", Duration, TimeSpan.FromSeconds(1), DurationOf),
         };
         return error.Length > 0 ? (null, error) : (settings, "");
     }
+
+    private static bool? IsHost(string text) => Uri.CheckHostName(text) == UriHostNameType.Unknown ? null : true;
 
     private static RejoinPolicy? RejoinOf(string text) => text switch
     {

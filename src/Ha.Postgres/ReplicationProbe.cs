@@ -187,9 +187,7 @@ public static class ReplicationProbe
     {
         try
         {
-            var connection = new NpgsqlConnection(ConnectionTo(settings, address) + ";Database=postgres;Pooling=false");
-            await using var end = connection;
-            await connection.OpenAsync(cancel);
+            await using var connection = await OpenDatabase(settings, address, cancel);
             await using var command = new NpgsqlCommand(
                 "select coalesce(array_agg(place order by place), '{}') from (select pg_tablespace_location(oid) as place "
                 + "from pg_tablespace) s where place like '/%'",
@@ -201,6 +199,15 @@ public static class ReplicationProbe
         {
             return [];
         }
+    }
+
+    /// <summary>Connects to the database postgres as the replication user.</summary>
+    internal static async Task<NpgsqlConnection> OpenDatabase(
+        PostgresSettings settings, string address, CancellationToken cancel)
+    {
+        var connection = new NpgsqlConnection(ConnectionTo(settings, address) + ";Database=postgres;Pooling=false");
+        await connection.OpenAsync(cancel);
+        return connection;
     }
 
     // Returns null if the server can stream from the position. A timeout also counts as success, because a server with
@@ -249,6 +256,12 @@ public static class ReplicationProbe
         Timeout = TimeoutSeconds,
         CommandTimeout = TimeoutSeconds,
         ApplicationName = "ha:probe",
+        SslMode = Enum.TryParse<SslMode>(settings.Tls.Mode?.Replace("-", ""), true, out var mode)
+            ? mode : SslMode.Prefer,
+        RootCertificate = settings.Tls.Authority,
+        SslCertificate = settings.Tls.Certificate,
+        SslKey = settings.Tls.Key,
+        SslPassword = settings.Tls.Password,
         GssEncryptionMode = GssEncryptionMode.Disable,
     }.ConnectionString;
 }

@@ -45,6 +45,10 @@ public static class ServerConfiguration
         return text.ToString();
     }
 
+    /// <summary>True if <see cref="WithSettings"/> would change only the order of the lines.</summary>
+    public static bool HasSettings(string file, IReadOnlyList<(string Name, string? Value)> values) =>
+        WithSettings(file, values).Split('\n').ToHashSet(StringComparer.Ordinal).SetEquals(file.Split('\n'));
+
     /// <summary>Returns the settings that point a standby at a server, or disconnect it. Connection parameters that the
     /// administrator added, such as sslmode, are preserved; <c>ha.connection</c> stores them while
     /// <c>primary_conninfo</c> is empty.</summary>

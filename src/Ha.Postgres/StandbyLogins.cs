@@ -26,7 +26,7 @@ internal sealed class StandbyLogins(PostgresServer server)
     }
 
     private async Task<(string Node, string Problem)> Test(string node) => (node, await ReplicationProbe.Run(
-        server.Settings, server.Facts.Cluster.AddressOf(node), from: null, CancellationToken.None)
+        server.Remote, server.Facts.Cluster.AddressOf(node), from: null, CancellationToken.None)
         is ReplicationAnswer.Refused refused
         ? $"a failover to {node} could block all commits, because {node} rejects the replication user '{server.Settings.ReplicationUser}' ({refused.Text}); {refused.Fix}"
         : "");

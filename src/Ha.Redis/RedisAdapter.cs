@@ -42,6 +42,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     private readonly PeriodicCheck<string> _permissions = new(
         server.Time, s_configInterval, "", RedisServer.IsExpected);
 
+    private readonly PeriodicCheck<string?> _digests = new(server.Time, s_hostInterval, null, RedisServer.IsExpected);
     private readonly StallTimer _aofError = new(server.Time);
 
     private WalPosition _saved;
@@ -102,20 +103,20 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         : (server.MayStayPrimary(status) ? ServerRole.Primary : ServerRole.Standby, "");
 
     /// <inheritdoc/>
-    public async Task<string> CheckLogin()
+    public async Task<ConnectionResult> CheckConnection()
     {
-        var cluster = server.Facts.Cluster;
-        try
+        var refusal = await ConnectionError();
+        if (refusal.Contains(RedisSession.TooManyClients, StringComparison.Ordinal))
         {
-            using var session = await server.Connect(
-                cluster.AddressOf(cluster.Self), s_loginTimeout, CancellationToken.None);
-            return await session.Send(s_loginTimeout, CancellationToken.None, "ping") is RespReply.Error refusal
-                && refusal.Reason.StartsWith("NOAUTH", StringComparison.Ordinal) ? refusal.Reason : "";
+            return new(ConnectionOutcome.Full, "it has reached maxclients");
         }
-        catch (IOException e) when (e.Message.StartsWith(RedisSession.LoginRefused, StringComparison.Ordinal))
-        {
-            return e.Message;
-        }
+
+        // One thread serves all connections, so a server that answers the agent is not hung.
+        return refusal.StartsWith("NOAUTH", StringComparison.Ordinal)
+            || refusal.StartsWith(RedisSession.LoginRefused, StringComparison.Ordinal)
+                ? new(ConnectionOutcome.NoLogin, refusal)
+            : server.LastStatus is { IsPrimary: true, IsOutOfMemory: true }
+                ? new(ConnectionOutcome.Full, "it has reached maxmemory, and can evict nothing") : default;
     }
 
     /// <inheritdoc/>
@@ -184,6 +185,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
                 : role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
             DiskWarning = disk,
             Drifts = await FindDrifts(role, status, config, cancel),
+            Settings = _digests.Poll(() => RedisDigests.Read(server)),
             RestartReason = config.IsSameAs(server.Config) ? "" : "the Redis configuration file was changed after the server started",
         };
     }
@@ -308,6 +310,22 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
 
     /// <inheritdoc/>
     public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit);
+
+    private async Task<string> ConnectionError()
+    {
+        var cluster = server.Facts.Cluster;
+        try
+        {
+            using var session = await server.Connect(
+                cluster.AddressOf(cluster.Self), s_loginTimeout, CancellationToken.None);
+            return (await session.Send(s_loginTimeout, CancellationToken.None, "ping") as RespReply.Error)?.Reason
+                ?? "";
+        }
+        catch (IOException e)
+        {
+            return e.Message;
+        }
+    }
 
     private void TrackLatestFile(RedisStatus status)
     {

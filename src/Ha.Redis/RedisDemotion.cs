@@ -79,6 +79,10 @@ internal sealed class RedisDemotion(RedisServer server)
         var error = await server.Execute(
             CancellationToken.None, RedisServer.BlockWritesCommand, RedisServer.DetachCommand);
         _ = await server.Execute(CancellationToken.None, ["client", "unpause"]);
+
+        // An idle client, such as a subscriber, would not notice that the virtual IP has moved.
+        _ = await server.Execute(
+            CancellationToken.None, ["client", "kill", "type", "pubsub"], ["client", "kill", "type", "normal"]);
         return error.Length == 0;
     }
 

@@ -45,6 +45,7 @@ public sealed record RedisSettings
                     + "When it is on, a replica that is disconnected from the primary fails the HTTP health check /replica, "
                     + "which ha serves to load balancers if health.listen is set in node.conf. It is off by default",
             },
+            .. CommonParameters.Metadata,
         ],
         Actions =
         [

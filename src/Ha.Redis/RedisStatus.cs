@@ -76,6 +76,9 @@ public sealed record RedisStatus
     /// <summary>True if the last write to the append-only file failed.</summary>
     public bool HasAofError { get; init; }
 
+    /// <summary>True if the server rejects writes for lack of memory, or is about to.</summary>
+    public bool IsOutOfMemory { get; init; }
+
     /// <summary>The connected replicas.</summary>
     public ValueList<RedisReplica> Replicas { get; init; }
 
@@ -120,6 +123,9 @@ public sealed record RedisStatus
             HasKeys = fields.Keys.Any(name => name.StartsWith("db", StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])),
             IsAofEnabled = Field("aof_enabled") == "1",
             IsRewritingAof = Field("aof_rewrite_in_progress") == "1" || Field("aof_rewrite_scheduled") == "1",
+            IsOutOfMemory = Number(Field("maxmemory")) is > 0 and var limit
+                && Number(Field("used_memory")) >= (limit * 0.99) + Number(Field("mem_not_counted_for_evict"))
+                && !CanEvict(Field("maxmemory_policy"), fields.Values),
             HasAofError = Field("aof_enabled") == "1" && Field("aof_last_write_status") == "err",
             HasDiskError = (Field("aof_enabled") == "1" && Field("aof_last_write_status") == "err")
                 || Field("rdb_last_bgsave_status") == "err",
@@ -128,6 +134,11 @@ public sealed record RedisStatus
                 .Select(pair => ReplicaOf(pair.Value)).ToValueList(),
         };
     }
+
+    private static bool CanEvict(string policy, IEnumerable<string> values) =>
+        policy.StartsWith("allkeys", StringComparison.Ordinal) || (policy != "noeviction" && values.Any(value =>
+            value.StartsWith("keys=", StringComparison.Ordinal)
+                && !value.Contains(",expires=0,", StringComparison.Ordinal)));
 
     // Parses a value such as "ip=10.0.0.2,port=6379,state=online,offset=358,lag=1".
     private static RedisReplica ReplicaOf(string text)

@@ -9,6 +9,9 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/manual")]
     public void An_application_is_checked_moved_and_deployed() => ManualTests.Play("application");
 
+    [Fact, Requires(Need.Lab, Need.ProductionHosts), Trait("Tier", "full/databases")]
+    public void PostgreSQL_keeps_its_backups_consumers_and_second_site() => ManualTests.Play("production");
+
     [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "full/manual")]
     public void A_container_fails_over_and_a_virtual_machine_migrates() => ManualTests.Play("guests");
 

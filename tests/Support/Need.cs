@@ -25,6 +25,7 @@ internal enum Need
     PafAgent,
     Nginx,
     Postgres,
+    TwoPostgresVersions,
     Mariadb,
     Mysql,
     Redis,
@@ -48,6 +49,7 @@ internal enum Need
     Debian13Hosts,
     ManualHosts,
     GuestHosts,
+    ProductionHosts,
 
     /// <summary>QEMU, and Debian hosts with their own kernel.</summary>
     KernelHosts,

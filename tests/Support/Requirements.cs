@@ -39,12 +39,14 @@ internal static class Requirements
         Need.Mariadb => Server("mariadb-server mariadb-backup", "/usr/sbin/mariadbd", "/usr/bin/mariadb-backup"),
         Need.Mysql => WhyMissing(Need.Mariadb) ?? Unless(
             File.Exists(Environment.GetEnvironmentVariable("HA_TEST_MYSQL")),
-            "needs HA_TEST_MYSQL, the path of a mysqld from 8.0.26 to 8.4; ./test full databases installs one"),
+            "needs HA_TEST_MYSQL, the path of a mysqld from 8.0.26 to 9.x; ./test full databases installs one"),
         Need.Redis => Server("redis-server", "/usr/bin/redis-server"),
         Need.Haproxy => Package("haproxy", "/usr/sbin/haproxy"),
         Need.Patroni => Package(
             "patroni etcd-server etcd-client python3-etcd python3-psycopg2", "/usr/bin/patroni", "/usr/bin/etcd",
             "/usr/bin/etcdctl"),
+        Need.TwoPostgresVersions => Unless(
+            File.Exists("/var/cache/ha-test/postgresql-17/bin/pg_upgrade"), "needs PostgreSQL 16 and 17; ./test full databases installs them"),
         Need.Pgbackrest => Package("pgbackrest", "/usr/bin/pgbackrest"),
         Need.Corosync => Package("corosync", "/usr/sbin/corosync"),
         Need.Pacemaker => WhyMissing(Need.Cibadmin) ?? Package("pacemaker", "/usr/sbin/pacemakerd"),
@@ -70,6 +72,7 @@ internal static class Requirements
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
         Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy_nftables", "deploy/lab/manual root"),
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
+        Need.ProductionHosts => DebianRoot("trixie-postgresql_*_openssh-server", "deploy/lab/manual production-root"),
         Need.KernelHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")
             ?? DebianRoot("bookworm-linux-image-amd64_*_open-iscsi_*", "deploy/lab/kernels root"),

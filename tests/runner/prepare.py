@@ -22,7 +22,7 @@ DEBIAN_PACKAGES = {
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
-    "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest",
+    "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest debootstrap curl",
     "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
     "full/manual": f"{LAB} debootstrap curl postgresql-client-15 wrk iperf3",
     **dict.fromkeys(STORAGE_TIERS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs"),
@@ -49,7 +49,9 @@ def install(stage: Stage, tier: str) -> None:
     if tier in STORAGE_TIERS:
         stage.check("deploy/lab/kernels", "root")
     if tier == "full/databases":
-        conda.MYSQL.install(stage)
+        stage.check("deploy/lab/manual", "production-root")
+        for environment in (conda.MYSQL, *conda.POSTGRES):
+            environment.install(stage)
 
 
 def build(stage: Stage, targets: list[str]) -> None:

@@ -60,7 +60,11 @@ public static class CoordinatorRules
             var isHeld = arrived && isByRole && now < move.At + ScoresGraceSeconds && !StaysPromotedWithoutMove(
                 cib, move, parts, now);
             isHeld |= arrived && MoveRules.IsBeingVerified(plan, cib, move, now);
-            if (!isHeld && (arrived || isQuiet || HasFailedSince(cib, parts, move.At)))
+            if (!arrived && isByRole && SwitchoverAnswer.RefusalOf(cib, move.ResourceId, move.At) is { } refusal)
+            {
+                yield return new CibChange.EndMove(move.ResourceId, refusal);
+            }
+            else if (!isHeld && (arrived || isQuiet || HasFailedSince(cib, parts, move.At)))
             {
                 yield return new CibChange.EndMove(move.ResourceId, arrived ? "it has moved" : "it cannot move");
             }
@@ -82,8 +86,8 @@ public static class CoordinatorRules
     private static bool HasFailedSince(Cib cib, HashSet<string> parts, long at) => cib.Status.Nodes
         .SelectMany(node => node.History).Where(history => parts.Contains(InstanceId.ResourceOf(history.ResourceId)))
         .SelectMany(history => history.Entries).Any(entry =>
-            entry is { Operation: OperationName.Start, ExitCode: not 0, Status: not OperationStatus.Pending }
-            && entry.LastChange > at);
+            entry is { ExitCode: not 0, Status: not OperationStatus.Pending } && entry.LastChange > at
+            && entry.Operation is OperationName.Start or OperationName.Promote);
 
     private static bool HasArrived(MoveRequest move, ResourcePlan resource, ValueList<string> places) =>
         places.Count >= 1 && (places.Count == 1 || resource.IsCloned) && resource.InFlight is null

@@ -33,7 +33,8 @@ internal sealed class DatabaseReclone() : DatabaseProcedure("db-reclone", Databa
         var isReplica = database.Servers().Any(server => server.Node == node && server.Role == "replica");
         return WhyPaused(database, node) ?? database.Primary switch
         {
-            null => $"{database.Id} has no primary to copy from. Refusing to rebuild the server on {node}, because it may have the most recent data. Run 'ha why {database.Id}' for details.",
+            null when !database.IsStandbySite || database.Upstream != UpstreamState.Primary =>
+                $"{database.Id} has no primary to copy from. Refusing to rebuild the server on {node}, because it may have the most recent data. Run 'ha why {database.Id}' for details.",
             var primary when primary == node => $"{node} is the primary of {database.Id}, and only a replica can be rebuilt. First promote another node with 'ha move {database.CloneId}'.",
             _ when isReplica || database.HasFailedOn(node) => null,
             _ => $"{database.Id} is not running on {node}, and has no recorded failure there. Only a running or failed replica can be rebuilt. Run 'ha why {database.Id}' to see what keeps it stopped.",

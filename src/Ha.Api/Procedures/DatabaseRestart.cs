@@ -140,6 +140,11 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
 
     private static string? Obstacle(DatabaseView database, List<string> replicas)
     {
+        if (database.IsStandbySite)
+        {
+            return "A standby site has no primary to switch over. Run 'ha node drain NODE' and 'ha node undrain NODE' for one node at a time.";
+        }
+
         var details = $"Run 'ha why {database.Id}' for details.";
         var running = database.Servers().Where(server => server.Role != "stopped").Select(server => server.Node)
             .ToList();

@@ -15,7 +15,8 @@ internal static class DatabaseRecords
     public static IReadOnlyList<string> Words { get; } =
     [
         DatabaseNames.Stopped, DatabaseNames.Unchecked, DatabaseNames.Origin, DatabaseNames.LossyEra,
-        DatabaseNames.Outdated, DatabaseNames.Databases, "events",
+        DatabaseNames.Outdated, DatabaseNames.Databases, "events", DatabaseNames.Settings, DatabaseNames.Slots,
+        DatabaseNames.Site, DatabaseNames.Leader,
     ];
 
     /// <summary>Returns the changes that must precede the configuration.</summary>

@@ -24,6 +24,7 @@ internal static class RecordRegistry
     [
         "position", "question", "note", "takeover", DatabaseNames.Primary, DatabaseNames.Lag, DatabaseNames.RejectedBy,
         DatabaseNames.RestartPending, DatabaseNames.Kept, DatabaseNames.Request, DatabaseNames.PurgeRequest,
+        DatabaseNames.Unready, DatabaseNames.Progress, DatabaseNames.Upstream, DatabaseNames.LagBytes,
     ];
 
     private static readonly string[] s_mariadbAttributes =
@@ -76,6 +77,7 @@ internal static class RecordRegistry
         .. Attributes("a load balancer", "#director-*"),
         .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute),
         .. Attributes("a procedure", RestartRequests.NodePrefix + "*"),
+        .. Attributes("a database agent", SwitchoverAnswer.Prefix + "*"),
         .. Attributes(
             "a virtual IP", RoutedAddressRules.SessionAttribute, RoutedAddressRules.OutageAttribute,
             "#vip-unexported-*"),

@@ -18,4 +18,13 @@ public sealed record DatabaseReply(
     /// <summary>The request that the agent has not completed yet, "reclone" or "restart"; null if there is
     /// none.</summary>
     public string? Request { get; init; }
+
+    /// <summary>How far a long promotion or copy has got; null if none is running.</summary>
+    public string? Progress { get; init; }
+
+    /// <summary>Why the replica is no target for a switchover; null if nothing is known against it.</summary>
+    public string? NotReady { get; init; }
+
+    /// <summary>In a standby site, the address of the site that it follows; otherwise null.</summary>
+    public string? Upstream { get; init; }
 }

@@ -23,6 +23,27 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     public string? Primary => Record?.Primary is { } node && Published(node, DatabaseNames.Primary) is not null
         && ActivityOn(node) == Activity.Promoted ? node : null;
 
+    /// <summary>True if this cluster follows another one, and so has no primary.</summary>
+    public bool IsStandbySite => SiteRules.IsStandby(SiteRole);
+
+    /// <summary>One of the roles of <see cref="SiteRules"/>; empty if the site has never changed its role.</summary>
+    public string SiteRole => Cib.Configuration.Property(NameOf(DatabaseNames.Site)) ?? "";
+
+    /// <summary>See <see cref="SiteRules.Replaced"/>.</summary>
+    public bool IsReplaced => SiteRole == SiteRules.Replaced;
+
+    public bool HasUpstream => Parameter("upstream") is [_, ..];
+
+    /// <summary>The node of the primary, or of a standby site's leader.</summary>
+    public string? PromotedNode => Cib.Status.Nodes.FirstOrDefault(
+        one => one.IsMember == true && ActivityOn(one.Name) == Activity.Promoted)?.Name;
+
+    /// <summary>The state of the other site. It counts as a primary if any node sees it so.</summary>
+    public UpstreamState Upstream => Cib.Status.Nodes
+        .Select(node => Enum.TryParse<UpstreamState>(Published(node.Name, DatabaseNames.Upstream), out var seen)
+            ? seen : default)
+        .DefaultIfEmpty().MaxBy(state => (state == UpstreamState.Primary, state));
+
     /// <summary>Returns all database resources of the configuration.</summary>
     public static IEnumerable<DatabaseView> All(Cib cib) =>
         from top in cib.Configuration.Resources
@@ -46,7 +67,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     public string? Published(string node, string word) => Attribute(node, NameOf(word));
 
     /// <summary>True if clients may read from the node's replica.</summary>
-    public bool IsReadable(string node) => Attribute(node, DatabaseNames.Readable(Id)) is not null;
+    public bool IsReadable(string node) => Attribute(node, DatabaseNames.Readable(Id)) is not null && !IsReplaced;
 
     /// <summary>Returns a server for each member that runs the database or keeps replaced data.</summary>
     public IEnumerable<DatabaseReply> Servers() => Cib.Status.Nodes.Where(state => state.IsMember == true)
@@ -65,6 +86,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         return Primary is null || Primary == node ? null
             : RejectsPrimary(node)
                 ? $"{node} rejects replication connections from {Primary}, so writes could be blocked after a switchover"
+            : Published(node, DatabaseNames.Unready) is { } why ? $"{node} is not ready, because {why}"
             : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
                 ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null
             : score == PromotionScoreRules.Excluded ? $"{node} was excluded from promotion with 'ha db mark' (it is marked {ExcludingMarks(node)})"
@@ -75,7 +97,8 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     /// replica that could catch up gives null.</summary>
     public string? WhyLagging() =>
         Servers().Where(server => server.Role == "replica").ToList() is var replicas
-        && replicas.Exists(server => server.LagSeconds >= MaxSwitchoverLagSeconds || RejectsPrimary(server.Node))
+        && replicas.Exists(server => server.LagSeconds >= MaxSwitchoverLagSeconds || RejectsPrimary(server.Node)
+            || Published(server.Node, DatabaseNames.Unready) is not null)
         && replicas.TrueForAll(server => WhyNotPromotable(server.Node) is not null)
             ? string.Join("; ", replicas.Select(server => WhyNotPromotable(server.Node))) : null;
 
@@ -119,6 +142,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         {
             // Without its daemon, a node's last published state may be out of date.
             not Activity.Stopped when Cib.Status.Find(node) is { IsProcessUp: false } => "unknown",
+            Activity.Promoted when IsStandbySite && Primary is null => "replica",
             Activity.Promoted => "primary",
             Activity.Started => "replica",
             Activity.Stopped => "stopped",
@@ -138,6 +162,9 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             Marks = s_marks.Where(mark => IsMarked(node, mark)).Select(mark => mark["db-".Length..]).ToList()
                 is [_, ..] marks ? marks : null,
             Request = Published(node, DatabaseNames.Request),
+            Progress = Published(node, DatabaseNames.Progress),
+            NotReady = isReplica ? Published(node, DatabaseNames.Unready) : null,
+            Upstream = IsStandbySite && !IsReplaced ? Parameter("upstream") : null,
         };
     }
 

@@ -18,9 +18,9 @@ internal static class OutcomeView
     /// <param name="now">The current time in Unix seconds.</param>
     public static IReadOnlyList<FailedResourceReply> Failures(CibChange change, Cib before, Cib after, long now)
     {
-        if (change is CibChange.RequestFencing fencing && FailuresOfFencing(fencing.Record, after) is [_, ..] unfenced)
+        if (FailuresOfRequest(change, after) is [_, ..] refused)
         {
-            return unfenced;
+            return refused;
         }
 
         var named = NamedResource(change);
@@ -89,6 +89,14 @@ internal static class OutcomeView
             .. Unserved(change, after),
         ];
     }
+
+    private static FailedResourceReply[] FailuresOfRequest(CibChange change, Cib after) => change switch
+    {
+        CibChange.RequestFencing fencing => FailuresOfFencing(fencing.Record, after),
+        CibChange.RequestMove move when SwitchoverAnswer.RefusalOf(after, move.ResourceId, move.At) is { } refusal =>
+            [new(move.ResourceId, Cause.NotReady, $"the primary has not moved, because {refusal}")],
+        _ => [],
+    };
 
     // The service has started, but its clients cannot reach it.
     private static IEnumerable<FailedResourceReply> Unserved(CibChange change, Cib after)

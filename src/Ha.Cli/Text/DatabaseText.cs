@@ -16,6 +16,9 @@ internal static class DatabaseText
 
     private static string NoteOf(DatabaseReply server) => PlainText.Line(string.Join("; ", new[]
     {
+        server.Progress ?? "",
+        server.Upstream is { } upstream ? $"standby site of {upstream}" : "",
+        server.NotReady is { } why ? $"not ready for a switchover: {why.Split(". ")[0]}" : "",
         server is { Role: "replica", LagSeconds: null } ? "not replicating" : "",
         server is { Role: "replica", Readable: false } ? "not serving reads (usually because it lags or is marked no-reads)" : "",
         server.Marks is { } marks ? $"marked {string.Join(", ", marks)}" : "",

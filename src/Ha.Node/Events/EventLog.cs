@@ -5,6 +5,7 @@ using Ha.Api.Alerts;
 using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
+using Ha.Databases;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -198,6 +199,7 @@ internal sealed class EventLog
                 with { Resource = set.ResourceId }],
         CibChange.SetProperty { Name: MemberList.Option or PatchLock.Option } set =>
             set.Reason.Length == 0 ? [] : [New("config", $"{committed.Principal} {set.Reason}")],
+        CibChange.SetProperty set when DatabaseNames.IsObservation(set.Name) => [],
         CibChange.SetProperty set when JsonRecords.Includes(set.Name) => OfRecord(committed.Principal, set),
         CibChange.SetProperty set =>
             [New("config", $"{committed.Principal} set {set.Name} to {Shown(set.Name, set.Value) ?? "its default"}{ReasonSuffix(set.Reason)}")],

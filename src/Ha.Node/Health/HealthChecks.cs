@@ -1,13 +1,14 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Api.Views;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Health;
 
 /// <summary>Decides the answers to load balancers' health checks, from the committed state and what this node has
 /// done or observed since.</summary>
-/// <remarks>The paths are /active, /promoted and /unpromoted, followed by a resource. /primary and /replica are
+/// <remarks>The paths are /active, /promoted and /unpromoted, followed by a resource. The others are
 /// Patroni's names; for a built-in database, /replica also requires that the replica may serve reads. The resource may
 /// be left out if the cluster has exactly one promotable clone.</remarks>
 internal static class HealthChecks
@@ -21,12 +22,19 @@ internal static class HealthChecks
     /// <summary>The resource does not have the role, or this node cannot be sure of it.</summary>
     public const int No = 503;
 
+    private static readonly string[] s_kinds =
+    [
+        "active", "promoted", "unpromoted", "primary", "replica", "sync", "async", "synchronous", "asynchronous",
+        "read-write", "read-only", "leader", "standby-leader",
+    ];
+
     /// <summary>Returns the HTTP status for a path.</summary>
-    public static int StatusOf(ReplicaView view, LocalFacts local, string path)
+    /// <param name="lag">The highest lag that a replica may have, as a duration or a size.</param>
+    public static int StatusOf(ReplicaView view, LocalFacts local, string path, string? lag = null)
     {
         var (cib, self) = (view.Cib, view.Self);
         var words = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        if (words is not ["active" or "promoted" or "unpromoted" or "primary" or "replica", ..] || words.Length > 2)
+        if (words is not [var kind, ..] || !s_kinds.Contains(kind) || words.Length > 2)
         {
             return Unknown;
         }
@@ -44,14 +52,42 @@ internal static class HealthChecks
         var roles = ResourceTree.Of(resource).OfType<Primitive>()
             .Select(one => HasChangedLocally(local, one.Id) ? Activity.Unknown : ActivityOf(cib, self, one.Id))
             .ToList();
-        var isServing = roles.Count > 0 && words[0] switch
+        var database = DatabaseView.Find(cib, resource.Id);
+        var isPromoted = roles.TrueForAll(role => role == Activity.Promoted);
+        var isUnpromoted = roles.TrueForAll(role => role == Activity.Started);
+        bool IsReplica() =>
+            isUnpromoted && (database is null || (database.IsReadable(self) && IsWithin(database, self, lag)));
+        bool IsSynchronous() => database?.Servers().Any(server => server.Node == self && server.Synchronous) == true;
+        var isServing = roles.Count > 0 && kind switch
         {
             "active" => roles.TrueForAll(role => role is Activity.Started or Activity.Promoted),
-            "promoted" or "primary" => roles.TrueForAll(role => role == Activity.Promoted),
-            _ => roles.TrueForAll(role => role == Activity.Started)
-                && (words[0] == "unpromoted" || DatabaseView.Find(cib, resource.Id)?.IsReadable(self) != false),
+            "promoted" or "leader" => isPromoted,
+            "primary" or "read-write" => isPromoted && database is not { IsStandbySite: true },
+            "standby-leader" => isPromoted && database is { IsStandbySite: true },
+            "unpromoted" => isUnpromoted,
+            "read-only" => isPromoted || IsReplica(),
+            "sync" or "synchronous" => IsReplica() && IsSynchronous(),
+            "async" or "asynchronous" => IsReplica() && !IsSynchronous(),
+            _ => IsReplica(),
         };
         return isServing ? Yes : No;
+    }
+
+    // As in Patroni, a number is in bytes and kB is 1024 of them. A limit that cannot be read admits no replica.
+    private static bool IsWithin(DatabaseView database, string self, string? limit)
+    {
+        if (limit is null)
+        {
+            return true;
+        }
+
+        var unit = limit.TrimStart("0123456789".ToCharArray());
+        var power = unit is "" or "s"
+            ? 0 : Array.IndexOf(["B", "KB", "MB", "GB", "TB"], unit.Trim().ToUpperInvariant());
+        return power >= 0 && long.TryParse(limit[..^unit.Length], null, out var number)
+            && long.TryParse(
+                database.Published(self, unit == "s" ? DatabaseNames.Lag : DatabaseNames.LagBytes), null, out var lag)
+            && lag <= number * Math.Pow(1024, power);
     }
 
     // A node without quorum keeps its roles until it gives them up itself, because no other node takes them over before

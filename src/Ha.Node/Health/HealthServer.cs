@@ -69,7 +69,8 @@ internal sealed class HealthServer : IAsyncDisposable
         app.Run(context =>
         {
             context.Response.StatusCode = context.Request.Method is "GET" or "HEAD" or "OPTIONS"
-                ? HealthChecks.StatusOf(node.View, node.Local, context.Request.Path.Value ?? "")
+                ? HealthChecks.StatusOf(
+                    node.View, node.Local, context.Request.Path.Value ?? "", context.Request.Query["lag"])
                 : StatusCodes.Status405MethodNotAllowed;
             context.Response.Headers.CacheControl = "no-store";
             context.Response.ContentLength = 0;

@@ -48,6 +48,9 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         AddressChecks.ColocatedWith(node.View.Cib.Configuration, resource).ToValueList();
 
     /// <inheritdoc/>
+    public long? MoveRequestedAt(string resource) => SwitchoverAnswer.MoveFrom(node.View.Cib, Self, resource)?.At;
+
+    /// <inheritdoc/>
     public string? Attribute(string name, string attribute) => node.View.Cib.Status.Find(name)?.Attributes
         .SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == attribute).Value;
 

@@ -124,6 +124,12 @@ internal sealed class LiveHolds
             AddStopHolds(resource, node, holds);
         }
 
+        if (action.Is(Tasks.Demote) && _run.HasQuorum && !resource.HasFailed
+            && SwitchoverAnswer.IsAwaited(_run.Cib, node.Name, resource.HistoryId))
+        {
+            holds.Add(new Hold(new Why(Cause.Running, $"{node.Name} is preparing the switchover"), null));
+        }
+
         if (action.Is(Tasks.Promote))
         {
             AddPromotionHolds(resource, holds);

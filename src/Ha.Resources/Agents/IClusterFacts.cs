@@ -36,6 +36,9 @@ public interface IClusterFacts
     /// <summary>Returns the virtual IPs that are colocated with a resource or its clone.</summary>
     ValueList<IPAddress> VirtualAddressesOf(string resource);
 
+    /// <summary>Returns the Unix time of a pending request to move a resource off this node; null for none.</summary>
+    long? MoveRequestedAt(string resource);
+
     /// <summary>Returns a transient node attribute, which is cleared when the node leaves, or null if it is not
     /// set.</summary>
     string? Attribute(string node, string name);

@@ -40,6 +40,9 @@ public sealed record AgentRequest
 
     /// <summary>The exit code that matches the state that the cluster expects the resource to be in.</summary>
     public int Expected { get; init; }
+
+    /// <summary>Lets a built-in agent report progress, after which the operation has its whole timeout again.</summary>
+    public Action? RestartTimeout { get; init; }
 }
 
 /// <summary>The result of one call of a resource agent.</summary>

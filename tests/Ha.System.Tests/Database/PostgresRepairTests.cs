@@ -87,13 +87,13 @@ public sealed class PostgresRepairTests
         await farm.Ask("n1", "create table t as select 1 as i; select 1");
 
         // The standby cannot stream, because its connection has an option that the primary does not support.
-        await farm.Ask("n2", "alter system set primary_conninfo = 'sslmode=require'");
+        await farm.Ask("n2", "alter system set primary_conninfo = 'channel_binding=require'");
         await farm.Ask("n2", "select pg_reload_conf()");
         farm.SetParameter("clone_command", $"cp -a {backup}/. \"$HA_TARGET\"");
         await farm.Order("n2", "monitor");
         farm.Cluster.SetAttribute("n2", "postgresql-request-db", "reclone");
         await farm.Until("the backup", async () => await farm.Ask("n2", "select to_regclass('t') is null") == "True");
-        Assert.Contains("sslmode=require", await farm.Ask("n2", "show primary_conninfo"), StringComparison.Ordinal);
+        Assert.Contains("channel_binding=require", await farm.Ask("n2", "show primary_conninfo"), StringComparison.Ordinal);
         farm.Signal("n1", "KILL", all: true);
         await farm.Done("n1", "stop");
         Assert.Contains("may have lost transactions", (await farm.Order("n2", "promote")).Reason, StringComparison.Ordinal);

@@ -73,6 +73,7 @@ public sealed class PostgresToolTests
             """);
         var tool = $"pgbackrest --config={config} --stanza=main";
         farm.Set("n1", "archive_mode = on", $"archive_command = '{tool} archive-push %p'");
+        farm.SetParameter("local_settings", "archive_*");
         farm.SetParameter("clone_command", $"{tool} --pg1-path=\"$HA_TARGET\" --type=standby restore");
         await farm.Done("n1", "start");
         farm.Cluster.SetOption("postgresql-accept-loss-db", "0 n1");
@@ -117,7 +118,7 @@ public sealed class PostgresToolTests
                 pgpass = $"{farm.DataOf(node)}.pgpass",
                 authentication = new { superuser = account, replication = account },
                 basebackup = new { checkpoint = "fast" },
-                parameters = new { unix_socket_directories = $"{farm.Folder}/run-{node}", shared_buffers = "16MB", fsync = "off" },
+                parameters = new { unix_socket_directories = $"{farm.Folder}/run-{node}", shared_buffers = "16MB" },
             },
             watchdog = new { mode = "off" },
         }));

@@ -88,7 +88,7 @@ internal sealed class ServerFarm : IDisposable
         {
             await File.WriteAllTextAsync(
                 $"{data[..^nodes[0].Length]}{node}.conf",
-                $"fsync = off\nshared_buffers = 16MB\nlisten_addresses = '{farm.Cluster.Of(node).AddressOf(node)}'\n");
+                $"shared_buffers = 16MB\nlisten_addresses = '{farm.Cluster.Of(node).AddressOf(node)}'\n");
         }
 
         return farm;

@@ -77,6 +77,9 @@ internal sealed class MemoryCluster(params string[] nodes)
         public ValueList<System.Net.IPAddress> VirtualAddressesOf(string resource) =>
             cluster.Option("/vip") is { } address ? [System.Net.IPAddress.Parse(address)] : [];
 
+        public long? MoveRequestedAt(string resource) =>
+            long.TryParse(cluster.Option($"{self}/move"), null, out var at) ? at : null;
+
         public bool IsHostUp(string node) => !cluster._gone.Contains(node);
 
         public bool IsOff(string node) => cluster._gone.Contains(node);

@@ -53,6 +53,20 @@ internal sealed class StoreNode(string name)
     /// <summary>The copies since the last promotion or administrator's request.</summary>
     public int Copies { get; set; }
 
+    /// <summary>The seconds that the server needs to replay what it has received.</summary>
+    public int Backlog { get; set; }
+
+    /// <summary>True while the server waits for an archive that hangs. Only a restart ends that.</summary>
+    public bool WaitsForArchive { get; set; }
+
+    /// <summary>True if its settings differ from the primary's.</summary>
+    public bool IsUnready { get; set; }
+
+    /// <summary>The refused promotions. After three, the scheduler tries another node.</summary>
+    public int Refusals { get; set; }
+
+    public bool IsReplaying => Backlog > 0 || WaitsForArchive;
+
     public DatabaseState State { get; set; } = new();
 
     public DatabaseDecision Last { get; set; } = new(DatabaseAction.Wait);
@@ -79,6 +93,9 @@ internal sealed class StoreNode(string name)
         IsAcknowledging = true,
         Divergence = Divergence,
         HasRoomForCopy = HasRoom,
+        Progress = (100, 100 - (ulong)Backlog),
+        WhyStuck = IsRunning && WaitsForArchive ? "the archive hangs" : "",
+        WhyUnready = IsUnready ? "its settings differ" : "",
         Drifts = SkipsReplicas ? [new SettingDrift("sync", "commits do not wait", CanRestore: true)] : default(ValueList<SettingDrift>),
     };
 }

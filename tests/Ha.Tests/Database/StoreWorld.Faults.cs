@@ -32,7 +32,7 @@ internal sealed partial class StoreWorld
     private void InjectFault()
     {
         var node = _random.Next(2) == 0 ? Array.Find(_nodes, one => one.Name == _record?.Primary) ?? Pick() : Pick();
-        var fault = _random.Next(16);
+        var fault = _isSlow ? _random.GetItems([0, 2, 9, 15, 16, 17, 18], 1)[0] : _random.Next(16);
         _trace?.Add($"{Stamp} FAULT {fault} on {node.Name}");
         switch (fault)
         {
@@ -75,10 +75,23 @@ internal sealed partial class StoreWorld
             case 14:
                 node.IsWritable = node.IsRunning && node.Name != _record?.Primary || node.IsWritable;
                 break;
+            case > 15:
+                SlowDown(fault);
+                break;
             case 15 when !_policy.IsVolatile:
                 // The host is cut off and not fenced, so its server keeps running.
                 (node.IsMember, node.Score, node.Report, node.Source) = (false, null, null, null);
                 break;
+        }
+    }
+
+    private void SlowDown(int fault)
+    {
+        foreach (var node in _nodes.Where(node => !node.IsPrimary && _random.Next(4) > 0))
+        {
+            node.Backlog = fault == 16 ? _random.Next(60) : node.Backlog;
+            node.WaitsForArchive |= fault == 17;
+            node.IsUnready |= fault == 18;
         }
     }
 
@@ -155,7 +168,7 @@ internal sealed partial class StoreWorld
                 (node.HasRoom || isCertain || _random.Next(4) == 0, node.IsMisconfigured && !isCertain);
         }
 
-        if (_random.Next(isCertain ? 3 : 8) == 0)
+        if (_random.Next(isCertain ? 3 : 8) == 0 && !(_isSlow && Primary is null))
         {
             RunSuggestedCommands();
         }

@@ -12,13 +12,12 @@ namespace Ha.Tests.Database;
 internal sealed partial class StoreWorld
 {
     private const int FaultSeconds = 50;
-    private const int RecoverySeconds = 90;
-
     private readonly Random _random;
     private readonly StoreNode[] _nodes;
     private readonly ValueList<string> _names;
     private readonly DatabasePolicy _policy;
     private readonly int _kind;
+    private readonly bool _isSlow;
     private readonly List<string>? _trace;
     private SyncRecord? _record;
     private AcceptedLoss? _accepted;
@@ -27,9 +26,11 @@ internal sealed partial class StoreWorld
     private TimeSpan _now;
     private int _ids;
 
-    public StoreWorld(int seed, List<string>? trace = null)
+    /// <param name="isSlow">True for a store like PostgreSQL with slow replay and an archive that hangs. No fault
+    /// damages its data, so it must get a primary without an administrator.</param>
+    public StoreWorld(int seed, List<string>? trace = null, bool isSlow = false)
     {
-        (_random, _kind, _trace) = (new Random(seed), seed % 3, trace);
+        (_random, _kind, _trace, _isSlow) = (new Random(seed), isSlow ? 0 : seed % 3, trace, isSlow);
         _policy = new DatabasePolicy { IsVolatile = _kind == 2 };
         _nodes = [.. Enumerable.Range(1, (seed / 3 % 4) switch { 0 => 2, 1 => 4, _ => 3 }).Select(number => new StoreNode($"n{number}"))];
         _names = _nodes.Select(node => node.Name).ToValueList();
@@ -43,6 +44,9 @@ internal sealed partial class StoreWorld
     public int Promotions { get; private set; }
 
     public int Clones { get; private set; }
+
+    // A candidate's replay can be followed by that of a standby, and each takes up to a minute.
+    private int RecoverySeconds => _isSlow ? 210 : 90;
 
     private StoreNode? Primary => Array.Find(_nodes, node => node.IsPrimary && node.Name == _record?.Primary);
 
@@ -124,6 +128,7 @@ internal sealed partial class StoreWorld
             return;
         }
 
+        node.Backlog -= node is { Backlog: > 0, IsRunning: true, WaitsForArchive: false } ? 1 : 0;
         var server = node.Observe(_record, IsReplicating(node)) with { MayFindMoreLog = _kind == 0 };
         (node.State, var decision) = DatabaseMachine.Step(_policy, node.State, ViewOf(node), server, _now);
         if (server.Phase == ServerPhase.Silent)
@@ -162,7 +167,11 @@ internal sealed partial class StoreWorld
             case DatabaseAction.Launch:
                 node.IsRunning = true;
                 break;
-            case DatabaseAction.Follow when Primary is { } primary:
+            case DatabaseAction.Restart:
+                Crash(node, isClean: true);
+                node.WaitsForArchive = false;
+                break;
+            case DatabaseAction.Follow when Primary is { } primary && !node.IsReplaying:
                 Follow(node, primary);
                 return;
             case DatabaseAction.Hold:
@@ -277,7 +286,7 @@ internal sealed partial class StoreWorld
 
         if (!Array.Exists(_nodes, node => node is { IsMember: true, State.Role: ServerRole.Primary })
             && _nodes.Where(node => node is { IsMember: true, IsRunning: true, Score: > 0 }).MaxBy(
-                node => node.Score) is { } best)
+                node => (-node.Refusals / 3, node.Score)) is { IsReplaying: false } best)
         {
             var (answer, own) = Poll(best);
             _trace?.Add($"{Stamp} promote {best.Name}: {answer}");
@@ -288,8 +297,7 @@ internal sealed partial class StoreWorld
             else if (answer is PromotionAnswer.No no)
             {
                 _refusal = no.Text;
-                Crash(best, isClean: true);
-                Enter(best, ServerRole.Stopped);
+                best.Refusals++;
             }
         }
     }
@@ -340,7 +348,7 @@ internal sealed partial class StoreWorld
             new WalPosition((previous?.Reached.Timeline ?? 0) + 1, own.Position.Lsn));
         CheckPromotion(node, allowed);
         (_refusal, _promotedAfter, _unreplicated, node.Source, Promotions) = ("", _ids, 0, null, Promotions + 1);
-        Array.ForEach(_nodes, one => (one.Copies, one.Divergence) = (0, null));
+        Array.ForEach(_nodes, one => (one.Copies, one.Refusals, one.Divergence) = (0, 0, null));
         if (_now.TotalSeconds < FaultSeconds && _random.Next(12) == 0)
         {
             // The host fails between the commit and the first write.

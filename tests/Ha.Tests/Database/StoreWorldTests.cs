@@ -10,13 +10,19 @@ public sealed class StoreWorldTests
     [Fact, Trait("Tier", "full/sim")]
     public void Ten_thousand_seeds_keep_every_invariant() => Check(10_000);
 
-    private static void Check(int seeds)
+    [Fact, Trait("Tier", "gate")]
+    public void With_slow_replay_and_an_archive_the_first_seeds_end_with_a_primary() => Check(500, isSlow: true);
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void With_slow_replay_and_an_archive_ten_thousand_seeds_end_with_a_primary() => Check(10_000, isSlow: true);
+
+    private static void Check(int seeds, bool isSlow = false)
     {
         var (promotions, clones) = (0, 0);
         var failed = new List<(int Seed, string Problem)>();
         for (var seed = 0; seed < seeds; seed++)
         {
-            var world = new StoreWorld(seed);
+            var world = new StoreWorld(seed, isSlow: isSlow);
             if (world.Run() is { Length: > 0 } problem)
             {
                 failed.Add((seed, problem));
@@ -26,14 +32,15 @@ public sealed class StoreWorldTests
         }
 
         Assert.True(failed.Count == 0, $"{failed.Count} seeds failed\n" + string.Join(
-            '\n', failed.DistinctBy(one => one.Problem[..2]).Select(one => $"seed {one.Seed}: {one.Problem}\n{Story(one.Seed)}")));
-        Assert.True(promotions > 3 * seeds && clones > 3 * seeds, $"only {promotions} promotions and {clones} clones");
+            '\n', failed.DistinctBy(one => one.Problem[..2]).Select(one => $"seed {one.Seed}: {one.Problem}\n{Story(one.Seed, isSlow)}")));
+        var least = (isSlow ? 1 : 3) * seeds;
+        Assert.True(promotions > least && clones > least, $"only {promotions} promotions and {clones} clones");
     }
 
-    private static string Story(int seed)
+    private static string Story(int seed, bool isSlow)
     {
         var trace = new List<string>();
-        new StoreWorld(seed, trace).Run();
+        new StoreWorld(seed, trace, isSlow).Run();
         return string.Join('\n', trace.TakeLast(40));
     }
 }

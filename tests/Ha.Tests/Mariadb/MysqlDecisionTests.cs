@@ -82,7 +82,7 @@ public sealed class MysqlDecisionTests
     [InlineData("8.0.26", 32, "")]
     [InlineData("8.4.2", 33, "MySQL limits replication passwords to 32 bytes")]
     [InlineData("8.0.25", 1, "MySQL 8.0.25 cannot be used")]
-    [InlineData("9.0.1", 1, "MySQL 9.0.1 cannot be used")]
+    [InlineData("10.0.1", 1, "MySQL 10.0.1 cannot be used")]
     public void What_cannot_work_is_refused(string version, int password, string expected) => Assert.Equal(
         expected,
         ServerDialect.Mysql.CheckVersion(

@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api.Views;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Health;
@@ -9,6 +10,17 @@ namespace Ha.Tests.Node;
 /// <summary>The answers to load balancers' health checks.</summary>
 public sealed class HealthCheckTests
 {
+    [Theory]
+    [InlineData("/async", null, 200), InlineData("/sync", null, 503), InlineData("/read-only", "16MB", 200)]
+    [InlineData("/replica", "1kB", 503), InlineData("/replica", "2048", 200), InlineData("/replica", "much", 503)]
+    public void The_paths_and_the_lag_limit_of_Patroni_apply(string path, string? lag, int status)
+    {
+        var cib = CibWith(["start=0", "readable"]);
+        var name = DatabaseView.Find(cib, "db")!.NameOf("behind");
+        cib = CibChanges.Apply(cib, new CibChange.SetAttribute(Active(cib).Self, name, "2048", false, "")).Cib;
+        Assert.Equal(status, HealthChecks.StatusOf(Active(cib), LocalFacts.None, path, lag));
+    }
+
     [Theory]
     // The operations on this node, as name=exit code (? while pending), and the paths that return 200.
     [InlineData("monitor=7", "")]

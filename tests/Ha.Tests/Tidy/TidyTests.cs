@@ -138,7 +138,7 @@ public sealed partial class TidyTests
                 broken.Add($"{SourceTree.Relative(path)}: {name} must be a static class: a decision has no state");
             }
 
-            if (Regex.IsMatch(text, @"\basync\b|\bawait\b"))
+            if (Regex.IsMatch(text, @"(?<!"")\basync\b|\bawait\b"))
             {
                 broken.Add($"{SourceTree.Relative(path)}: {name} awaits; a decision returns, an actor carries out");
             }

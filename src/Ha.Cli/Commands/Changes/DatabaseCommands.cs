@@ -21,6 +21,8 @@ internal static class DatabaseCommands
             "adopt", "Promote the database server on a given node with the data that it has now, for example after you restored a backup on that node",
             Arguments.Name("node", "The node whose database becomes the primary")),
         Mark(),
+        SiteCommands.Promote(),
+        SiteCommands.Demote(),
     });
 
     /// <summary>Reads the CIB and finds a database resource. Returns null and the exit code after printing an
@@ -89,6 +91,11 @@ internal static class DatabaseCommands
             if (database is null)
             {
                 return code;
+            }
+
+            if (database is { IsStandbySite: true, Record: null })
+            {
+                return call.Fail(ExitCode.Refused, $"This is a standby site of {database.Id}. To make it accept writes, run 'ha db promote-site {database.Id}'.");
             }
 
             if (database.Primary is not null || (database.Record is null && node is null))

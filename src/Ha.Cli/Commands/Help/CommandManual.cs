@@ -218,7 +218,8 @@ internal static class CommandManual
             move'.
             """,
             ("Restart all servers of the database db, one at a time", "ha db restart db"),
-            ("Rebuild the replica on n2 from the primary", "ha db reclone db n2")),
+            ("Rebuild the replica on n2 from the primary", "ha db reclone db n2"),
+            ("Make a standby site accept writes", "ha db promote-site db")),
         new("balancer", Resources, """
             Stops a load balancer, on all nodes, from sending new connections to a backend server, for example before
             you update that server. 'ha status' lists the backend servers, and 'ha why' explains why a backend server

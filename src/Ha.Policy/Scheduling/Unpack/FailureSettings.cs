@@ -98,6 +98,12 @@ internal static class FailureSettings
             return FailureResponse.RestartContainer;
         }
 
+        // A built-in database agent refuses a promotion that could lose data. A restart would only undo its replay.
+        if (run.IsLive && task == Tasks.Promote && resource.Agent is { Class: "ha" })
+        {
+            return FailureResponse.Demote;
+        }
+
         return task != Tasks.Stop ? FailureResponse.Restart
             : run.Options.IsFencingEnabled ? FailureResponse.Fence
             : FailureResponse.Block;

@@ -58,9 +58,18 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
             _hanging.TryRemove(request.ResourceId, out _);
         }
 
+        var advancedAt = TimeProvider.System.GetTimestamp();
+        void Restart() => Volatile.Write(ref advancedAt, TimeProvider.System.GetTimestamp());
+        TimeSpan Left() => request.Timeout + Grace - TimeProvider.System.GetElapsedTime(Volatile.Read(ref advancedAt));
+
         // Run on the thread pool, so that an agent that blocks synchronously does not block the caller.
-        var work = Task.Run(() => agent.Run(request, cancel), CancellationToken.None);
-        if (!await CompletesWithin(work, request.Timeout + Grace))
+        var work = Task.Run(() => agent.Run(request with { RestartTimeout = Restart }, cancel), CancellationToken.None);
+        while (Left() is { Ticks: > 0 } left && !work.IsCompleted)
+        {
+            await CompletesWithin(work, left);
+        }
+
+        if (!work.IsCompleted)
         {
             _hanging[request.ResourceId] = work;
             return TimedOut(request, "the resource agent is hung");

@@ -1,0 +1,147 @@
+namespace Ha.Tests.Database;
+
+/// <summary>Slow replay, a failing archive, shared settings, special standbys and a major upgrade.</summary>
+[Trait("Tier", "full/databases")]
+public sealed class PostgresProductionTests
+{
+    private const string Segment = "insert into t values (1); select pg_switch_wal()::text";
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_promotion_outlasts_its_timeout_while_the_replay_advances()
+    {
+        using var farm = await Start(await ServerFarm.Make(["n1", "n2"]));
+        await Alter(farm, "n2", "restore_command = 'case %f in *history) ;; *) sleep 2;; esac; false'");
+        await farm.Ask("n2", "select pg_wal_replay_pause()::text");
+        for (var count = 0; count < 8; count++)
+        {
+            await farm.Ask("n1", Segment);
+        }
+
+        farm.Signal("n1", "KILL", all: true);
+        farm.Cluster.Leave("n1");
+        farm.Timeout = TimeSpan.FromSeconds(12);
+        await farm.Done("n2", "promote");
+        Assert.Equal("9", await farm.Ask("n2", "select count(*) from t"));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_switchover_succeeds_while_the_archive_hangs_and_its_WAL_is_archived_later()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        var (hangs, archive) = (farm.DataOf("hangs"), farm.DataOf("archive"));
+        var wait = $"while test -e {hangs}; do sleep 1; done";
+        await ServerFarm.As("/bin/mkdir", archive);
+        farm.SetParameter("settings", $"archive_mode = on\narchive_command = '{wait}; cp %p {archive}/%f'\nrestore_command = '{wait}; false'");
+        await Start(farm);
+        await File.WriteAllTextAsync(hangs, "");
+        await farm.Ask("n1", Segment);
+        var name = await farm.Ask("n1", "insert into t values (1); select pg_walfile_name(pg_switch_wal())");
+        var bytes = await File.ReadAllBytesAsync($"{farm.DataOf("n1")}/pg_wal/{name}");
+
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Follows("n1", "n2");
+        await farm.Reports("n1", "is not archived yet");
+        File.Delete(hangs);
+        await farm.Healthy("n1", "n2");
+        Assert.True((await File.ReadAllBytesAsync($"{archive}/{name}")).AsSpan().SequenceEqual(bytes));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task Differences_are_reported_and_shared_settings_end_them()
+    {
+        using var farm = await Start(await ServerFarm.Make(["n1", "n2"]));
+        await Alter(farm, "n1", "work_mem = '9MB'");
+        await farm.Reports("n2", "differs from the primary's in work_mem");
+        farm.SetParameter("settings", "work_mem = much");
+        farm.SetParameter("hba", "host all all nowhere/99 trust");
+        await farm.Reports("n1", "invalid value for parameter \"work_mem\"");
+        await farm.Reports("n1", "PostgreSQL rejects a rule");
+        Assert.Equal("0", await farm.Ask("n1", "select count(error) from pg_hba_file_rules"));
+
+        farm.SetParameter("settings", "work_mem = 7MB # for reports");
+        farm.SetParameter("hba", "host shop all 127.0.0.0/8 reject");
+        await farm.Healthy("n1", "n2");
+        Assert.Equal("7MB", await farm.Ask("n2", "select current_setting('work_mem') from pg_hba_file_rules where database = '{shop}'"));
+        await Alter(farm, "n2", "fsync = off");
+        await farm.Reports("n2", "fsync is off");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_postmaster_that_takes_no_new_connection_has_failed()
+    {
+        using var farm = await Start(await ServerFarm.Make(["n1", "n2"], ("silence_timeout", "2s")));
+        farm.Signal("n1", "STOP");
+        await farm.Until("the failure", async () => await farm.Order("n1", "monitor") is (9, var reason, _)
+            && reason.Contains("does not answer new connections", StringComparison.Ordinal));
+        await farm.Done("n1", "demote");
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_delayed_standby_streams_from_another_standby_until_that_one_stops()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
+        farm.Cluster.Mark("n3", "db-no-sync");
+        farm.Cluster.SetOption("n3/db-replicate-from", "n2");
+        await farm.Done("n3", "start");
+        await Start(farm);
+        Task StreamsFrom(string address) =>
+            farm.Until(address, async () => await farm.Ask("n3", "select sender_host from pg_stat_wal_receiver") == address);
+
+        await StreamsFrom("127.0.77.2");
+        await Alter(farm, "n3", "recovery_min_apply_delay = '2s'");
+        await farm.Ask("n1", Segment);
+        await farm.Until("the row", async () => await farm.Ask("n3", "select count(*) from t") == "2");
+        await farm.Healthy("n1", "n2", "n3");
+        await farm.Done("n2", "stop");
+        await StreamsFrom("127.0.77.1");
+    }
+
+    [Fact, Requires(Need.Postgres, Need.TwoPostgresVersions)]
+    public async Task The_steps_of_a_major_upgrade_keep_the_data()
+    {
+        const string before = "/var/cache/ha-test/postgresql-16/bin", after = "/var/cache/ha-test/postgresql-17/bin";
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        var data = farm.DataOf("n1");
+        async Task Replace(string programs, string keptAs)
+        {
+            Directory.Move(data, keptAs);
+            await ServerFarm.MakeData(data, farm.BinFolder = programs);
+            await ServerFarm.As("/bin/cp", $"{keptAs}/pg_hba.conf", data);
+        }
+
+        await Replace(before, $"{data}.unused");
+        await Start(farm);
+        await farm.Done("n1", "demote");
+        await Task.WhenAll(farm.Done("n1", "stop"), farm.Done("n2", "stop"));
+        await Replace(after, $"{data}.old");
+        Directory.Delete(farm.DataOf("n2"), recursive: true);
+
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/postgresql-production.md"));
+        await ServerFarm.As(
+            "/usr/bin/env", "-C", farm.Folder, $"PGPORT={farm.Port}", $"OLD_BIN={before}", $"OLD_DATA={data}.old",
+            $"OLD_CONFIG={data}.conf", $"NEW_BIN={after}", $"NEW_DATA={data}", $"NEW_CONFIG={data}.conf",
+            "sh", "-ec", page.Split("```text")[1].Split("```")[0]);
+        farm.Cluster.SetOption("postgresql-accept-loss-db", $"{farm.Record!.Serial} n1");
+        await Task.WhenAll(farm.Done("n1", "start"), farm.Done("n2", "start"));
+        await farm.Done("n1", "promote");
+        await farm.Follows("n2", "n1");
+        await farm.Healthy("n1", "n2");
+        Assert.StartsWith("PostgreSQL 17", await farm.Ask("n2", "select version() from t"), StringComparison.Ordinal);
+    }
+
+    private static async Task<ServerFarm> Start(ServerFarm farm)
+    {
+        await Task.WhenAll(farm.Done("n1", "start"), farm.Done("n2", "start"));
+        await farm.Done("n1", "promote");
+        await farm.Follows("n2", "n1");
+        await farm.Ask("n1", "create table t as select 1 as i; select 1");
+        return farm;
+    }
+
+    private static async Task Alter(ServerFarm farm, string node, string setting)
+    {
+        await farm.Ask(node, $"alter system set {setting}");
+        await farm.Ask(node, "select pg_reload_conf()");
+    }
+}
