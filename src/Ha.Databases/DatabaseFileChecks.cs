@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;
@@ -68,13 +69,14 @@ public static class DatabaseFileChecks
     {
         // The value of a secret is not known here.
         var pairs = primitive.Parameters.SelectMany(set => set.Values)
-            .Where(pair => pair.Value?.Contains("://", StringComparison.Ordinal) == false).ToList();
+            .Where(pair => pair.Value is { } text && !SecretChecks.IsReference(text)).ToList();
         foreach (var pair in pairs)
         {
             var at = new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column);
             var error = errorOf(ValueMap<string>.Of(pairs.Prepend(pair).DistinctBy(one => one.Name)
                 .Select(one => new KeyValuePair<string, string>(one.Name, one.Value!))));
-            if (error.StartsWith($"parameter {pair.Name} is '", StringComparison.Ordinal)
+            if (error.Split(' ') is ["parameter", var name, var verb, var next, ..] && name == pair.Name
+                && (verb == "has" || next.StartsWith('\''))
                 && !diagnostics.Items.Any(item => item.Code == "HA2124"))
             {
                 diagnostics.Error("HA2124", at, $"'{primitive.Id}': {error}", "");

@@ -14,6 +14,7 @@ internal sealed class ConfigurationWriter(PostgresServer server)
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(30);
 
     private long _ranAt;
+    private bool _wasInvalid;
     private PostgresSettings? _ranFor;
     private string _settingsError = "";
     private string _rulesError = "";
@@ -42,14 +43,31 @@ internal sealed class ConfigurationWriter(PostgresServer server)
         }
     }
 
+    /// <summary>Reloads after an error in a file was corrected, because the server has ignored the agent's changes
+    /// meanwhile.</summary>
+    public void ReloadOnceValid(PostgresFindings found)
+    {
+        if (found.Digests is null || server.Facts.IsPaused)
+        {
+            return;
+        }
+
+        if (_wasInvalid && found.FileError.Length == 0)
+        {
+            server.Reload();
+        }
+
+        _wasInvalid = found.FileError.Length > 0;
+    }
+
     /// <summary>Updates postgresql.auto.conf. The server need not be running.</summary>
     public async Task WriteSettings(CancellationToken cancel)
     {
         server.Archive.KeepFromRecycling();
-        var (file, values) = (server.DataDirectory.Settings, server.Settings.Shared);
+        var (file, values) = (server.DataDirectory.Settings, server.Settings.Shared.Values);
         var changes = SharedConfiguration.Changes(file, values);
-        _settingsError = "";
-        if (ServerConfiguration.HasSettings(file, changes))
+        _settingsError = server.Settings.Shared.Error;
+        if (_settingsError.Length > 0 || ServerConfiguration.HasSettings(file, changes))
         {
             return;
         }

@@ -126,8 +126,8 @@ internal sealed class ConsumerSlots(PostgresServer server)
             && server.LastStatus is { IsDelayed: false })
         {
             const string feedback = "hot_standby_feedback";
-            server.Configure(
-                ("sync_replication_slots", "on"), (feedback, server.Settings.Shared.GetValueOrDefault(feedback) ?? "on"));
+            var shared = server.Settings.Shared.Values;
+            server.Configure(("sync_replication_slots", "on"), (feedback, shared.GetValueOrDefault(feedback) ?? "on"));
         }
 
         foreach (var change in SlotRules.Changes(primary, own, known).ToList())

@@ -131,7 +131,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
         return view.WithWarnings([site, server.Archive.Poll(), .. _configuration.Warnings, .. _slots.Warnings]) with
         {
-            WhyUnready = _slots.WhyUnready,
+            WhyUnready = view.WhyUnready.Length > 0 ? view.WhyUnready : _slots.WhyUnready,
             WhyStuck = role == ServerRole.Standby && view.Phase != ServerPhase.Down
                 ? server.Restore.WhyStuck(view.IsReplicating) : "",
         };
@@ -161,6 +161,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _follower.WatchReplay(ServerPhase.Up);
         await _data.Examine(status, cancel);
         var found = _settings.Poll(() => PostgresInspection.Run(server));
+        _configuration.ReloadOnceValid(found);
         var isLeading = role == ServerRole.Primary && status.IsPrimary;
         var hasRegressed = isLeading && _highest.HasRegressed(status.Lsn);
         _primaryPid = isLeading && !hasRegressed ? server.Process.Id : 0;
@@ -193,10 +194,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             DiskWarning = disk,
             Drifts = DriftsOf(role, status, found.Overrides, isReplicating).ToValueList(),
             Settings = found.Digests,
+            WhyUnready = found.FileError,
             ApplyDelay = found.ApplyDelay,
             RejectedBy = rejections.Select(one => one.Node).ToValueList(),
             RestartReason = found.Pending.Length > 0 ? $"changed settings: {found.Pending}" : server.Programs.WhyOutdated(server.Process.Id),
-        }.WithWarnings([.. rejections.Select(one => one.Problem), stall, .. found.Problems]);
+        }.WithWarnings([.. rejections.Select(one => one.Problem), stall, found.FileError, .. found.Problems]);
     }
 
     /// <inheritdoc/>

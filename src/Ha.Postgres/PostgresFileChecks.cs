@@ -30,8 +30,14 @@ internal static class PostgresFileChecks
                     "set when_alone = wait to block commits until a standby is connected, or accept that a failover can lose them", diagnostics);
             }
 
-            DatabaseFileChecks.CheckParameters(primitive, values => PostgresSettings.Read(values).Error, diagnostics);
+            DatabaseFileChecks.CheckParameters(primitive, ErrorOf, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
+    }
+
+    private static string ErrorOf(ValueMap<string> values)
+    {
+        var (settings, error) = PostgresSettings.Read(values);
+        return settings?.Shared.Error ?? error;
     }
 }

@@ -428,7 +428,7 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         (_diverged, _damaged, _wasLaunched, _isStarting) = (null, null, false, false);
-        _dropsRestoreCommand = _wasRestored && !settings.Shared.ContainsKey("restore_command")
+        _dropsRestoreCommand = _wasRestored && !settings.Shared.Values.ContainsKey("restore_command")
             && ServerConfiguration.ValueOf(own, "restore_command").Length == 0;
         server.Checkpoint.Clear();
         server.DataDirectory.Set(ServerConfiguration.KeptParameters(own));

@@ -11,6 +11,9 @@ internal sealed record PostgresFindings(string Overrides = "", string Pending = 
 {
     public IReadOnlyList<string> Problems { get; init; } = [];
 
+    /// <summary>What prevents a reload or a restart; empty for nothing.</summary>
+    public string FileError { get; init; } = "";
+
     public string? Digests { get; init; }
 
     public TimeSpan ApplyDelay { get; init; }
@@ -22,7 +25,8 @@ internal static class PostgresInspection
     // The server ignores every reload while a file has an unknown name or a syntax error. A value that only needs a
     // restart is listed as an error too.
     private const string FileErrorSql = "select concat(sourcefile, ':', sourceline, ': ', error) from pg_file_settings "
-        + "where error <> 'setting could not be applied' and sourcefile is not null order by seqno limit 1";
+        + "where (error <> 'setting could not be applied' or (error is not null and lower(name) in (select lower(name) from pg_settings "
+        + "where context <> 'postmaster' and name <> 'synchronized_standby_slots'))) and sourcefile is not null order by seqno limit 1";
 
     // The agent's own session may override the setting.
     private const string IsReadOnlySql = "select coalesce((select lower(setting) in ('on', 'true', 'yes', '1') from pg_file_settings "
@@ -82,11 +86,11 @@ internal static class PostgresInspection
             Digests = SettingDigests.Of(values.Append(("pg_hba.conf", await Text($"{RulesSql}array['{user}']")))),
             ApplyDelay = TimeSpan.FromMilliseconds(await session.QueryNumber(
                 "select (extract(epoch from current_setting('recovery_min_apply_delay')::interval) * 1000)::bigint", CancellationToken.None)),
+            FileError = await Text(FileErrorSql) is [_, ..] error
+                ? $"the PostgreSQL configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
+                : await If("select exists (select from pg_hba_file_rules where error is not null)", "pg_hba.conf has an error, so a restart would fail. The view pg_hba_file_rules shows the line"),
             Problems =
             [
-                await Text(FileErrorSql) is [_, ..] error
-                    ? $"the PostgreSQL configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file" : "",
-                await If("select exists (select from pg_hba_file_rules where error is not null)", "pg_hba.conf has an error, so a restart would fail. The view pg_hba_file_rules shows the line"),
                 await If(IsReadOnlySql, "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off"),
                 await If("select current_setting('fsync') = 'off'", "fsync is off, so a power failure can lose acknowledged transactions and corrupt the data. Turn it on"),
                 await Text(UnarchivedSql) is [_, ..] file

@@ -153,8 +153,8 @@ public sealed record PostgresSettings
     /// <summary>The highest rate of a copy in MiB per second; 0 for no limit.</summary>
     public int CloneRate { get; init; }
 
-    /// <summary>The settings for all servers.</summary>
-    public ValueMap<string> Shared { get; init; }
+    /// <summary>The settings for all servers. An error in them must not stop a running server.</summary>
+    public (ValueMap<string> Values, string Error) Shared { get; init; } = (default, "");
 
     /// <summary>The lines of pg_hba.conf for all servers.</summary>
     public string AccessRules { get; init; } = "";
@@ -172,7 +172,7 @@ public sealed record PostgresSettings
     public static (PostgresSettings? Settings, string Error) Read(ValueMap<string> parameters)
     {
         string? Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
-        var (shared, error) = SharedConfiguration.Parse(Value("settings") ?? "");
+        var error = "";
         T Must<T>(string name, string expected, T otherwise, Func<string, T?> read)
             where T : struct
         {
@@ -222,7 +222,7 @@ public sealed record PostgresSettings
             MaxLag = Value("max_lag") is null ? null : Must("max_lag", Duration, TimeSpan.Zero, DurationOf),
             CloneCommand = Value("clone_command"),
             CloneRate = Must("clone_rate", "1 to 1024", 0, Number(1, 1024)),
-            Shared = shared,
+            Shared = SharedConfiguration.Parse(Value("settings") ?? ""),
             AccessRules = Value("hba") ?? "",
             IgnoredSlots = Value("ignore_slots") ?? "",
             Upstream = Must<bool>("upstream", "an IP address or a host name, without a port", false, IsHost) ? Value("upstream")! : "",

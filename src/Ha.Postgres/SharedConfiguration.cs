@@ -37,7 +37,12 @@ public static class SharedConfiguration
             if (Reserved.Contains(name) || name.StartsWith("ha.", StringComparison.Ordinal)
                 || name.StartsWith("recovery_target", StringComparison.Ordinal))
             {
-                return (values, $"parameter settings sets {name}, which the cluster or each host must choose; remove that line");
+                return (values, $"parameter settings has {name}, which the cluster or each host must choose; remove that line");
+            }
+
+            if ((name, value) is ("wal_level", "minimal") or ("max_wal_senders" or "max_replication_slots", "0"))
+            {
+                return (values, $"parameter settings has {name} = {value}, which prevents replication; remove that line");
             }
 
             values = values.SetItem(name, value);

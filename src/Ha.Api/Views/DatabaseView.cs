@@ -86,6 +86,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         return Primary is null || Primary == node ? null
             : RejectsPrimary(node)
                 ? $"{node} rejects replication connections from {Primary}, so writes could be blocked after a switchover"
+            : Published(Primary, DatabaseNames.Unready) is { } cause ? $"{Primary} could not return as a replica, because {cause}"
             : Published(node, DatabaseNames.Unready) is { } why ? $"{node} is not ready, because {why}"
             : score > 0 ? ServerOn(node).LagSeconds is >= MaxSwitchoverLagSeconds and var lag
                 ? $"the replica on {node} is {lag} s behind, and writes would be blocked until it has caught up" : null

@@ -67,6 +67,18 @@ public sealed class PostgresProductionTests
         await farm.Reports("n2", "fsync is off");
     }
 
+    [Theory, Requires(Need.Postgres), InlineData("work_mem = 32 MB"), InlineData("work_mem = 32mb")]
+    public async Task An_invalid_file_prevents_a_switchover_and_is_reloaded_after_its_correction(string line)
+    {
+        using var farm = await Start(await ServerFarm.Make(["n1", "n2"]));
+        var valid = await File.ReadAllTextAsync(farm.DataOf("n2.conf"));
+        farm.Set("n2", line);
+        await farm.Reports("n1", "n2 is not, because the PostgreSQL configuration has an error");
+        await File.WriteAllTextAsync(farm.DataOf("n2.conf"), valid + "log_lock_waits = on\n");
+        await farm.Until("the reload", async () => await farm.Ask("n2", "show log_lock_waits") == "on");
+        await farm.Healthy("n1", "n2");
+    }
+
     [Fact, Requires(Need.Postgres)]
     public async Task A_postmaster_that_takes_no_new_connection_has_failed()
     {

@@ -1,5 +1,8 @@
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Postgres;
+using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Tests.Database;
 
@@ -37,6 +40,17 @@ public sealed class ProductionRuleTests
     {
         var (values, error) = SharedConfiguration.Parse(text);
         Assert.Equal((value, value is null), (values.GetValueOrDefault("a"), error.Length > 0));
+    }
+
+    [Theory, InlineData("port = 5433"), InlineData("archive_command = push s3://wal")]
+    public void An_invalid_setting_is_refused_in_the_file_and_stops_no_server(string line)
+    {
+        var file = ClusterFileReader.ReadText(
+            $$"""resources.db { agent = "ha:postgresql", params { pgdata = /data, settings = "{{line}}" } }""",
+            agents: new AgentCatalog([PostgresAgent.Registration]).Validation);
+        Assert.Contains(file.Diagnostics, one => one.Code == "HA2124");
+        Assert.Equal(
+            "", PostgresSettings.Read(ValueMap<string>.Of([new("pgdata", "/data"), new("settings", line)])).Error);
     }
 
     [Fact]
