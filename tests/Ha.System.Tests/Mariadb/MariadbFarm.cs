@@ -56,7 +56,7 @@ internal sealed class MariadbFarm : IDisposable
             await File.WriteAllTextAsync(
                 farm.ConfigOf(node),
                 $"[mysqld]\nbind-address={farm.Cluster.Of(node).AddressOf(node)}\nskip-name-resolve\ninnodb_buffer_pool_size=16M\n"
-                + "innodb_log_file_size=8M\ninnodb_flush_method=nosync\nperformance_schema=0\nloose-innodb_fast_shutdown=1\n"
+                + "loose_innodb_log_file_size=8M\ninnodb_flush_method=nosync\nperformance_schema=0\nloose-innodb_fast_shutdown=1\n"
                 + $"tmpdir={farm._folder}/tmp-{node}\n"
                 + (mysql is null ? "" : $"loose-mysqlx=0\nlog_bin={farm.DataOf(node)}-bin.log\n"));
             farm.Begin(node);
