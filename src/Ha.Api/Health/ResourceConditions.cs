@@ -54,11 +54,19 @@ internal static class ResourceConditions
             var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
             var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
             state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
-            reason = planned.NextAttempt is var (node, at) ? RetryText(input, id, node, at) : reason;
+            reason = planned.NextAttempt is var (node, at) ? RetryText(input, id, node, at)
+                : reason + EarlierFailure(input.Cib, id, planned.Targets.Intersect(failedOn));
             yield return (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}")
                 .CausedBy(causes.Value.Of(planned));
         }
     }
+
+    /// <summary>Returns a sentence to append during a new attempt, whose plan omits why the last one failed.</summary>
+    internal static string EarlierFailure(Cib cib, string id, IEnumerable<string> nodes) => (
+        from node in nodes
+        let failure = ActivityChecks.LastFailure(cib.Status.Find(node)?.HistoryOf(id))
+        where failure is { Operation: OperationName.Start or OperationName.Promote, ExitReason: not "" }
+        select $". The last attempt on {node} failed: {failure.ExitReason}").FirstOrDefault("");
 
     private static string RetryText(HealthInput input, string id, string node, long at)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Actors.Replication;
+using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
@@ -37,7 +38,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
                 { FailedOn.IsEmpty: false } => $"{PlacementText(resource)}.",
                 { ActiveOn.IsEmpty: false, AssignedTo: { } node } when resource.ActiveOn.Contains(node) =>
                     $"{PlacementText(resource)}, as configured.",
-                { AssignedTo: { } node } => $"{PlacementText(resource)} and will be started on {node}.",
+                { AssignedTo: { } node } => $"{PlacementText(resource)} and will be started on {node}"
+                    + $"{ResourceConditions.EarlierFailure(view.Cib, resource.Id, [node])}.",
                 _ => $"{PlacementText(resource)}.",
             },
             null);
