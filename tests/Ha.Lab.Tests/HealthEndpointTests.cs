@@ -35,8 +35,10 @@ public sealed class HealthEndpointTests
         Assert.Contains("too few synchronous replicas", lab.Ha(first, "db", "mark", $"n{third}", "no-sync").Output, StringComparison.Ordinal);
         Shell(lab, first, $"ha db mark n{first} no-sync --off; ha db mark n{first} no-promote");
 
+        // With one readable replica, the address for reads has no spare node, and the cluster is degraded.
+        Shell(lab, first, $"ha db mark n{third} no-reads --off");
         Assert.Equal(second, LabDatabase.Postgres.AwaitPrimary(lab));
-        Shell(lab, first, $"ha db mark n{second} no-reads");
+        Shell(lab, first, $"ha db mark n{second} no-reads; ha db mark n{third} no-reads");
         lab.Command("kill", $"{second}");
         AwaitWrite(lab, third, row: 3);
         AwaitReads(lab, first, "1,2,3");
