@@ -26,7 +26,8 @@ internal static class FrontCommand
                 return FullProgram.Exec(name, args);
             }
 
-            var resource = Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE") ?? "";
+            var resource = Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE")
+                ?? (Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 } ? "#drbd" : "");
             return Forward(name, "/v1/tool", [name, resource, .. args], args, s_toolTimeout);
         }
 

@@ -9,7 +9,7 @@ namespace Ha.Actors.Messaging;
 /// <param name="IsTwoNode">True if <c>two_node</c> is set, so one of two nodes keeps quorum.</param>
 /// <param name="IsEncrypted">True if ring traffic is encrypted.</param>
 /// <param name="RingAddresses">The ring addresses or host names of all nodes.</param>
-internal sealed unsafe record CorosyncConfiguration(
+public sealed unsafe record CorosyncConfiguration(
     ValueList<LinkNode> Nodes, bool IsTwoNode, bool IsEncrypted, ValueList<string> RingAddresses)
 {
     private const int MaxNodes = 384;
@@ -21,6 +21,9 @@ internal sealed unsafe record CorosyncConfiguration(
 
     /// <summary>The effective token plus consensus timeouts, which include corosync's allowance per node.</summary>
     public TimeSpan DetectionTime { get; init; }
+
+    /// <summary>This host's name in the node list; empty if it has none.</summary>
+    public string LocalName { get; init; } = "";
 
     /// <summary>Reads the configuration from cmap.</summary>
     /// <returns>Null, with the library's error code, if corosync does not respond.</returns>
@@ -64,11 +67,15 @@ internal sealed unsafe record CorosyncConfiguration(
             Text(cmap, "totem.crypto_cipher"), Text(cmap, "totem.crypto_hash"), Text(cmap, "totem.secauth"));
         var detectionTime = Milliseconds(cmap, "runtime.config.totem.token")
             + Milliseconds(cmap, "runtime.config.totem.consensus");
+        uint position;
+        var localName = Corosync.CmapNumber(cmap, "nodelist.local_node_pos", &position) == Corosync.Ok
+            ? Text(cmap, $"nodelist.node.{position}.name") : null;
         _ = Corosync.CmapFinalize(cmap);
         return new CorosyncConfiguration(
             nodes.OrderBy(node => node.NodeId).ToValueList(), isTwoNode, isEncrypted, addresses.ToValueList())
         {
             DetectionTime = detectionTime,
+            LocalName = localName ?? "",
         };
     }
 

@@ -147,7 +147,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         why = read.Nodes.IsEmpty ? "corosync is running without a nodelist, so this node cannot join the cluster. Add one to corosync.conf if it is missing, then restart corosync."
             : read.IsEncrypted || allowPlaintext ? ""
             : "corosync traffic is not encrypted, so this node does not join the cluster. Set crypto_cipher and crypto_hash in corosync.conf and restart corosync "
-                + "(a reload is not enough). To accept unencrypted traffic instead, set 'allow-plaintext-ring = true' in /etc/ha/node.conf.";
+                + "(a reload is not enough). Encryption needs 'transport: knet' instead of udp or udpu. To accept unencrypted traffic instead, set 'allow-plaintext-ring = true' in /etc/ha/node.conf.";
         return why.Length == 0 ? read : null;
     }
 

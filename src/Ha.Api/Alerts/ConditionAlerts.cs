@@ -36,15 +36,17 @@ internal static class ConditionAlerts
             IsOver: Detail("state") == Resolved);
     }
 
-    /// <summary>Returns the result of a monitor for a balancer's outage. No operation fails in that outage, so the
-    /// recipients of Pacemaker's kinds of alert would otherwise never learn of it.</summary>
+    /// <summary>Returns the result of a monitor for a balancer's outage or a running Pacemaker. No operation fails
+    /// then, so the recipients of Pacemaker's kinds of alert would otherwise never learn of it.</summary>
     public static IEnumerable<AlertEvent> AsMonitorResult(ConditionChange change)
     {
         if (change.Record is var record
-            && (record.Code == BalancerConditions.NoServer.Code || record.Code == BalancerConditions.Bypassed.Code))
+            && (record.Code == BalancerConditions.NoServer.Code || record.Code == BalancerConditions.Bypassed.Code
+                || record.Code == NodeConditions.Pacemaker.Code))
         {
             yield return new AlertEvent("resource", record.Node, AlertChecks.Map(
-                ("rsc", record.Subject), ("task", OperationName.Monitor), ("interval", "0"),
+                ("rsc", record.Code == NodeConditions.Pacemaker.Code ? "pacemaker" : record.Subject),
+                ("task", OperationName.Monitor), ("interval", "0"),
                 ("rc", change.IsOver ? "0" : "1"), ("target_rc", "0"), ("status", "0"), ("exec_time", "0"),
                 ("desc", change.IsOver ? "ok" : record.Text)));
         }

@@ -9,16 +9,20 @@ namespace Ha.Api.Health;
 /// <summary>Nodes that cannot run resources, or soon may not.</summary>
 internal static class NodeConditions
 {
+    /// <summary>The attribute of a node whose daemon has found Pacemaker running.</summary>
+    public const string PacemakerAttribute = "#pacemaker-running";
+
     /// <summary>Unclean, offline or pending. A failed node passes through all three, which is one problem.</summary>
     public static readonly ConditionKind Down = new("node-down", Severity.Warning);
     public static readonly ConditionKind Drained = new("node-drained", Severity.Warning);
     public static readonly ConditionKind Maintenance = new("node-maintenance", Severity.Warning);
     public static readonly ConditionKind DiskFull = new("disk-full", Severity.Warning);
+    public static readonly ConditionKind Pacemaker = new("pacemaker-running", Severity.Warning);
     public static readonly ConditionKind Patching = new("node-patching", Severity.Warning);
     public static readonly ConditionKind PatchFailed = new("patch-failed", Severity.Warning);
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
-        Unavailable(input).Concat(FullDisks(input.Cib)).Concat(Patch(input.Cib));
+        SecondManagers(input.Cib).Concat(Unavailable(input)).Concat(FullDisks(input.Cib)).Concat(Patch(input.Cib));
 
     /// <summary>Returns the keys of the conditions that keep resources off a node.</summary>
     public static IEnumerable<string> KeysOf(string node) => new[]
@@ -89,6 +93,13 @@ internal static class NodeConditions
         { IsUnclean: true } => $"ha why {node.Name}",
         _ => "",
     };
+
+    private static IEnumerable<Condition> SecondManagers(Cib cib) =>
+        from state in cib.Status.Nodes
+        where state.IsProcessUp == true && state.Attributes.FindFirst(PacemakerAttribute) is not null
+        select Pacemaker.Of(
+            state.Name, $"Pacemaker is running on {state.Name} beside ha, and can start a second copy of a resource.",
+            "Put Pacemaker in maintenance mode, so that it stops no resources. Then run 'systemctl stop pacemaker' and 'systemctl mask pacemaker', in that order.");
 
     private static IEnumerable<Condition> FullDisks(Cib cib) =>
         from state in cib.Status.Nodes

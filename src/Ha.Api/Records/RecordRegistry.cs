@@ -1,11 +1,13 @@
 using System.IO.Enumeration;
 using Ha.Actors.Membership;
+using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Databases;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
+using Ha.InformationBase.Xml;
 using Ha.Policy.Live;
 using Ha.Resources.Agents.Vip.Bgp;
 
@@ -61,9 +63,10 @@ internal static class RecordRegistry
         {
             IsReadable = text => Procedure.Parse(text) is not null,
         },
+        Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
         Option(JsonRecords.Prefix + "*", "a later release", Permanent),
         .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,
-            LinkReport.Attribute),
+            LinkReport.Attribute, NodeConditions.PacemakerAttribute),
         .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
         .. Attributes("a load balancer", "#balancer-*", "#replying-*"),
@@ -124,6 +127,30 @@ internal static class RecordRegistry
                 cib.Configuration.Properties, name => Find(RecordScope.Cluster, name) is { AffectsPlans: false }),
         },
     };
+
+    /// <summary>True if a node attribute is a record.</summary>
+    public static bool IsNodeRecord(Cib cib, string name) =>
+        WrittenBy(cib, new CibChange.SetAttribute("", name, "", IsPermanent: false, "")) is not null;
+
+    /// <summary>Returns the CIB without any records.</summary>
+    public static Cib WithoutRecords(Cib cib)
+    {
+        bool IsRecord(string name) => IsNodeRecord(cib, name);
+        return cib with
+        {
+            Configuration = cib.Configuration with
+            {
+                Properties = Without(cib.Configuration.Properties, name => Find(RecordScope.Cluster, name) is not null),
+                Nodes = [.. cib.Configuration.Nodes.Select(
+                    node => node with { Attributes = Without(node.Attributes, IsRecord) })],
+            },
+            Status = cib.Status with
+            {
+                Nodes = [.. cib.Status.Nodes.Select(
+                    node => node with { Attributes = Without(node.Attributes, IsRecord) })],
+            },
+        };
+    }
 
     private static bool IsNamedAfterResource(RecordKind kind) =>
         kind is { Scope: RecordScope.Node, Pattern: [not '#', .., '-', '*'] };

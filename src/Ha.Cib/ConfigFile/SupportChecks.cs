@@ -38,10 +38,28 @@ internal static class SupportChecks
     public static bool IsRemoteConnection(AgentName? agent) =>
         agent is { Class: "ocf", Provider: "pacemaker", Type: "remote" };
 
+    private static bool NeedsDlm(AgentName agent, Resource resource) => agent switch
+    {
+        { Class: "ocf", Type: "controld" or "lvmlockd" or "clvm" or "clvmd" or "o2cb" } => true,
+        { Class: "systemd" or "service" or "lsb", Type: "dlm" or "dlm.service" } => true,
+        { Class: "ocf", Type: "Filesystem" } => resource.Parameters.EffectiveValue("fstype") == "gfs2"
+            && resource.Parameters.EffectiveValue("options")?.Contains("lock_nolock", StringComparison.Ordinal) != true,
+        _ => false,
+    };
+
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates))
         {
+            if (((resource as Primitive)?.Agent ?? (resource as Template)?.Agent) is { } agent
+                && NeedsDlm(agent, resource))
+            {
+                diagnostics.Error(
+                    "HA2232", new Position(resource.Origin.File ?? "", resource.Origin.Line, resource.Origin.Column),
+                    $"'{resource.Id}' needs DLM, which is not supported. DLM asks Pacemaker's fencer, so its locks would stay blocked after a node fails",
+                    "mount a file system such as XFS on one node at a time instead of GFS2 or OCFS2, and use LVM's system ID instead of lvmlockd");
+            }
+
             var guest = resource.Meta.FindFirst(GuestNode);
             if (guest is not null || IsRemoteConnection(
                 (resource as Primitive)?.Agent ?? (resource as Template)?.Agent))

@@ -21,4 +21,14 @@ public static class ResourceTree
         Clone clone => PrimitivesOutsideBundles(clone.Child),
         _ => [],
     };
+
+    /// <summary>Returns the resources with a function applied to each of them and to all their descendants.</summary>
+    public static ValueList<Resource> Map(IEnumerable<Resource> resources, Func<Resource, Resource> map) =>
+        resources.Select(resource => map(resource) switch
+        {
+            Group group => group with { Members = [.. Map(group.Members, map).Cast<Primitive>()] },
+            Clone clone => clone with { Child = Map([clone.Child], map)[0] },
+            Bundle { Child: { } child } bundle => bundle with { Child = (Primitive)map(child) },
+            var other => other,
+        }).ToValueList();
 }

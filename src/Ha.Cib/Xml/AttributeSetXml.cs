@@ -110,7 +110,7 @@ internal static class AttributeSetXml
                 RuleXml.Write(output, rule, id);
             }
 
-            var isOld = output.Dialect == CibDialect.Pacemaker21 && name == "cluster_property_set";
+            var isOld = output.IsForPacemaker21 && name == "cluster_property_set";
             foreach (var pair in set.Values)
             {
                 output.Open("nvpair", pair.Origin.ElementId ?? $"{id}-{pair.Name}")

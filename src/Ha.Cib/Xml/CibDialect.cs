@@ -9,9 +9,16 @@ public enum CibDialect
     /// schema 3.10.</summary>
     AsWritten,
 
-    /// <summary>The XML uses Pacemaker 2.1's names for options and roles, schema 3.9, and a feature set that Pacemaker
-    /// 2.1 accepts.</summary>
+    /// <summary>The XML uses Pacemaker 2.1's names for options, schema 3.9, and a feature set that Pacemaker 2.1
+    /// accepts.</summary>
     Pacemaker21,
+
+    /// <summary>As <see cref="AsWritten"/>, but with the current names of roles.</summary>
+    Pacemaker3,
+
+    /// <summary>As <see cref="Pacemaker21"/>, but with the roles Master and Slave, because DRBD's fence-peer handler
+    /// compares its constraint as text.</summary>
+    DrbdHandler,
 }
 
 /// <summary>The Pacemaker release that HaCluster reports to resource agents. The version, the feature set and the
@@ -28,7 +35,7 @@ public static class EmulatedPacemaker
 
 /// <summary>Translates cluster option names between Pacemaker versions. Based on the list of cluster options of
 /// Pacemaker 3.0.2.</summary>
-internal static class OptionNames
+public static class OptionNames
 {
     private static readonly (string New, string Old)[] s_options =
     [

@@ -27,6 +27,8 @@ internal sealed class CibOutput : IDisposable
     /// <summary>The Pacemaker version that the output targets.</summary>
     public CibDialect Dialect { get; }
 
+    public bool IsForPacemaker21 => Dialect is CibDialect.Pacemaker21 or CibDialect.DrbdHandler;
+
     /// <inheritdoc/>
     public void Dispose() => _writer.Dispose();
 
@@ -55,14 +57,19 @@ internal sealed class CibOutput : IDisposable
         return this;
     }
 
-    /// <summary>Writes a role attribute. The Pacemaker 2.1 dialect uses Master and Slave, because DRBD's handler
-    /// compares these exact strings.</summary>
+    /// <summary>Writes a role attribute.</summary>
     public CibOutput Role(string name, string? value) => Text(name, (Dialect, value) switch
     {
-        (CibDialect.Pacemaker21, "Promoted") => "Master",
-        (CibDialect.Pacemaker21, "Unpromoted") => "Slave",
-        _ => value,
+        (CibDialect.AsWritten, _) or (_, null) => value,
+        (CibDialect.DrbdHandler, "Promoted") => "Master",
+        (CibDialect.DrbdHandler, "Unpromoted") => "Slave",
+        (CibDialect.DrbdHandler, _) => value,
+        _ => CurrentRole(value),
     });
+
+    /// <summary>Returns the current name of a role.</summary>
+    public static string CurrentRole(string role) =>
+        role.ToLowerInvariant() switch { "master" => "Promoted", "slave" => "Unpromoted", _ => role };
 
     /// <summary>Writes an attribute, unless the value is empty.</summary>
     public CibOutput NonEmpty(string name, string value) => Text(name, value.Length == 0 ? null : value);
@@ -110,7 +117,7 @@ internal sealed class CibOutput : IDisposable
     }
 
     // An XML ID must be a valid NCName. Invalid characters become dashes, and an invalid start gets the prefix "id-".
-    private static string Cleaned(string wanted)
+    public static string Cleaned(string wanted)
     {
         var text = new StringBuilder(wanted);
         for (var index = 0; index < text.Length; index++)
@@ -128,7 +135,7 @@ internal sealed class CibOutput : IDisposable
         name.Length > 0 && XmlConvert.IsStartNCNameChar(name[0]) && name.All(XmlConvert.IsNCNameChar);
 
     // Replaces control characters with "?". XML does not allow them, even as character references.
-    private static string Printable(string value)
+    public static string Printable(string value)
     {
         for (var index = 0; index < value.Length; index++)
         {

@@ -80,7 +80,9 @@ public static class CibXmlReader
         catch (XmlException e)
         {
             var at = new Position(file, Math.Max(1, e.LineNumber), Math.Max(1, e.LinePosition));
-            diagnostics.Error("HA4001", at, MessageOf(e));
+            var isNotXml = e.Message.StartsWith("Data at the root level", StringComparison.Ordinal) && e.LinePosition <= 1;
+            diagnostics.Error("HA4001", at, isNotXml ? "this text is not XML" : MessageOf(e), !isNotXml ? ""
+                : "use the output of 'cibadmin --query'. The output of 'crm configure show' or 'pcs config' cannot be read");
             return null;
         }
     }
@@ -120,7 +122,7 @@ public static class CibXmlReader
         }
 
         source.Finish();
-        return CibXmlChecks.Check(cib.Configuration, diagnostics) ? cib : null;
+        return CibXmlChecks.Check(cib.Configuration, diagnostics) ? PacemakerView.WithBuiltInAgents(cib) : null;
     }
 
     /// <summary>Reads a CIB from a string.</summary>

@@ -20,7 +20,7 @@ public static class CibXmlWriter
         var text = new StringBuilder();
         using (var output = new CibOutput(text, dialect))
         {
-            output.Open("cib").All(RootOf(cib, dialect));
+            output.Open("cib").All(RootOf(cib, output.IsForPacemaker21));
             WriteConfiguration(output, cib.Configuration);
             WriteStatus(output, cib.Status);
             output.Close();
@@ -29,10 +29,15 @@ public static class CibXmlWriter
         return text.Append('\n').ToString();
     }
 
-    private static ValueMap<string> RootOf(Cib cib, CibDialect dialect)
+    /// <summary>Returns the text with the characters that XML does not allow replaced.</summary>
+    public static string Printable(string text) => CibOutput.Printable(text);
+
+    /// <summary>Returns a name as a valid XML ID.</summary>
+    public static string IdOf(string name) => CibOutput.Cleaned(name);
+
+    private static ValueMap<string> RootOf(Cib cib, bool isOld)
     {
         var attributes = cib.ImportedAttributes;
-        var isOld = dialect == CibDialect.Pacemaker21;
         foreach (var (name, value) in (ReadOnlySpan<(string, string)>)
             [
                 ("admin_epoch", "0"), ("epoch", $"{Math.Max(1, cib.Revision)}"), ("num_updates", "0"), ("crm_feature_set", FeatureSet),

@@ -59,7 +59,7 @@ internal static class StatusOutput
     private static string? SinceText(CibOutput output, bool? isSo, long since, string yes, string no) => isSo switch
     {
         null => null,
-        true when since > 1 && output.Dialect != CibDialect.Pacemaker21 => since.ToString(CultureInfo.InvariantCulture),
+        true when since > 1 && !output.IsForPacemaker21 => since.ToString(CultureInfo.InvariantCulture),
         true => yes,
         false => no,
     };
@@ -114,9 +114,9 @@ internal static class StatusOutput
             .Close();
     }
 
-    // Pacemaker 2.1 exits if it finds a feature set newer than its own.
+    // Pacemaker exits if it finds a feature set newer than its own.
     private static string FeatureSetOf(CibOutput output, HistoryEntry entry) =>
-        output.Dialect == CibDialect.Pacemaker21 && entry.FeatureSet.Length > 0
+        output.Dialect != CibDialect.AsWritten && entry.FeatureSet.Length > 0
             ? EmulatedPacemaker.FeatureSet
             : entry.FeatureSet;
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
+using Ha.Policy;
 using Ha.Policy.Scheduling.CrmSimulate;
 using static Ha.Cli.CrmTools.OptionValue;
 
@@ -32,8 +33,7 @@ internal static class ActivityTools
     ];
 
     /// <summary>Implements crm_simulate -L: shows the pending transition of the live cluster, optionally with tickets
-    /// granted or revoked. The --save-output option is accepted but writes no file, because booth passes it and reads
-    /// only stdout.</summary>
+    /// granted or revoked. </summary>
     public static ToolOutcome Simulate(ToolOptions options, ToolContext context)
     {
         if (!options.Has("live-check"))
@@ -63,7 +63,11 @@ internal static class ActivityTools
         return new ToolOutcome.Print((scores.Length == 0 || at < 0
             ? result.Summary
             : $"{result.Summary[..at]}{ScoresTitle}\n{string.Concat(scores.Select(line => $"  * {line}\n"))}\n{result.Summary[at..]}")
-            .TrimEnd());
+            .TrimEnd())
+        {
+            File = options["save-output"] is { } path
+                ? (path, CibUpdate.TextOf(context with { Cib = result.After, FileText = null })) : null,
+        };
     }
 
     /// <summary>Implements crmadmin: reports the coordinator (DC), the node list, or whether a node's daemon is
@@ -87,7 +91,7 @@ internal static class ActivityTools
             var asked = AttributeTools.NodeOf(context, given);
             return ClusterTools.IsMember(context.Cib, asked) && context.Reachable?.Contains(asked) is not false
                 ? new ToolOutcome.Print(
-                    $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? "S_IDLE" : "S_NOT_DC")}: ok")
+                    $"Controller on {asked} in state {(context.Cib.FindCoordinator()?.Name == asked ? CoordinatorState(context) : "S_NOT_DC")}: ok")
                 : new ToolOutcome.Fail(ExitCode.TimedOut, $"{asked} did not respond, because it is unreachable or not a cluster member.");
         }
 
@@ -113,6 +117,9 @@ internal static class ActivityTools
             .SelectMany(state => state.History
                 .Where(history => resource is null || InstanceId.ResourceOf(history.ResourceId) == resource)
                 .SelectMany(history => Lines(state.Name, history, isAll)))));
+
+    private static string CoordinatorState(ToolContext context) => SettledRules.HasWorkInProgress(context.Cib)
+        || !PolicyEngine.Plan(context.Cib, context.Now, withReasons: false).IsSettled ? "S_TRANSITION_ENGINE" : "S_IDLE";
 
     private static IEnumerable<string> Lines(string node, ResourceHistory history, bool isAll)
     {

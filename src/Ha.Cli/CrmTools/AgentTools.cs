@@ -30,8 +30,9 @@ internal static class AgentTools
         ["crm_failcount"] = new Tool(AttributeTools.Options, AttributeTools.FailCount),
         ["attrd_updater"] = new Tool(AttributeTools.UpdaterOptions, AttributeTools.Updater),
         ["crm_node"] = new Tool(ClusterTools.NodeOptions, ClusterTools.Node),
-        ["crm_resource"] = new Tool(ClusterTools.ResourceOptions, ClusterTools.Resource),
-        ["crm_mon"] = new Tool(ClusterTools.MonitorOptions, ClusterTools.Monitor),
+        ["crm_resource"] = new Tool(ResourceTool.Options, ResourceTool.Decide),
+        ["crm_mon"] = new Tool(MonitorTool.Options, MonitorTool.Decide),
+        ["crm_verify"] = new Tool(VerifyTool.Options, VerifyTool.Decide),
         ["crm_simulate"] = new Tool(ActivityTools.SimulateOptions, ActivityTools.Simulate),
         ["crm_ticket"] = new Tool(TicketTools.Options, TicketTools.Decide),
         ["crmadmin"] = new Tool(ActivityTools.AdminOptions, ActivityTools.Admin),
@@ -44,6 +45,10 @@ internal static class AgentTools
     /// <summary>The executable names of all emulated Pacemaker tools.</summary>
     public static IReadOnlyCollection<string> Names => s_tools.Keys;
 
+    private static string Socket => Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket;
+
+    private static bool IsFromDrbd => Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 };
+
     /// <summary>Returns a tool's options and the function that implements it.</summary>
     public static (IReadOnlyList<ToolOption> Options, Func<ToolOptions, ToolContext, ToolOutcome> Decide) Find(
         string name) => (s_tools[name].Options, (options, context) => Decide(name, options, context));
@@ -51,13 +56,15 @@ internal static class AgentTools
     private static ToolOutcome Decide(string name, ToolOptions options, ToolContext context)
     {
         var outcome = s_tools[name].Decide(options, context);
-        var change = outcome switch
+        var changes = outcome switch
         {
-            ToolOutcome.Change one => one.Wanted,
-            ToolOutcome.Dampen one => new CibChange.SetAttribute(one.Node, one.Name, one.Value, IsPermanent: false, ""),
-            _ => null,
+            ToolOutcome.Change one => one.All,
+            ToolOutcome.Dampen one =>
+                [new CibChange.SetAttribute(one.Node, one.Name, one.Value, IsPermanent: false, "")],
+            _ => [],
         };
-        return change is not null && RecordRegistry.WrittenBy(context.Cib, change) is { IsWritable: false } kind
+        return changes.Select(change => RecordRegistry.WrittenBy(context.Cib, change))
+            .FirstOrDefault(one => one is { IsWritable: false }) is { } kind
             ? new ToolOutcome.Fail(
                 ExitCode.Refused, $"Nothing was changed, because this is an internal record of {kind.Owner}. To repair one, see 'ha records --help'.")
             : outcome;
@@ -91,16 +98,16 @@ internal static class AgentTools
             return await PrintResult(name, failure, output, error);
         }
 
-        if (file is not null || name is "pacemakerd" or "crm_diff")
+        if (file is not null || name is "pacemakerd" or "crm_diff"
+            || (name == "crm_verify" && !options.Has("live-check")))
         {
             // No daemon is needed: the CIB comes from a file, or the tool does not use cluster state.
             var context = file ?? new ToolContext(Cib.Empty, "", HasQuorum: false, null);
-            var step = tool.Decide(options, context with { InputTexts = given, Now = Now() });
+            var step = tool.Decide(options, context with { InputTexts = given, Now = Now(), Agents = agents });
             return await PrintResult(name, ToolFiles.Write(step), output, error);
         }
 
-        using var client = new NodeClient(
-            Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket, s_timeout);
+        using var client = new NodeClient(Socket, s_timeout);
         return await RunAgainstDaemon(name, options, given, agents, client, output, error);
     }
 
@@ -112,8 +119,7 @@ internal static class AgentTools
         // again. One node of two can commit the handler's patch only after the other is fenced, so the patch waits for
         // that, however long it takes, and also for a daemon that an overloaded host slows down. A repeated patch is
         // harmless, because it names the revision that it changes.
-        var isFromDrbd = name == "cibadmin" && options.Has("patch")
-            && Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 };
+        var isFromDrbd = name == "cibadmin" && options.Has("patch") && IsFromDrbd;
         for (var tries = 1; ; tries++)
         {
             var (state, cib, failure) = await client.ReadCib(default);
@@ -136,28 +142,25 @@ internal static class AgentTools
                 Agents = agents,
                 Now = Now(),
                 InputTexts = given,
+                IsFromDrbd = IsFromDrbd,
             };
-            var step = Decide(name, options, context);
-            if (step is ToolOutcome.Fencing fencing)
+            var step = Decide(name, options, context) switch
             {
-                step = await ToolFencing.RequestAndWait(client, fencing, FencingTools.Seconds(options["timeout"]));
-            }
+                ToolOutcome.Fencing fencing =>
+                    await ToolFencing.RequestAndWait(client, fencing, FencingTools.Seconds(options["timeout"])),
+                ToolOutcome.Wait wait => await ToolWait.UntilIdle(Socket, wait, context),
 
-            if (step is ToolOutcome.Dampen dampen)
-            {
-                // This process is about to exit and cannot wait out the dampening delay, so set the attribute
-                // immediately.
-                step = new ToolOutcome.Change(new CibChange.SetAttribute(
-                    dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, CibChange.AgentReason));
-            }
-
-            if (step is not ToolOutcome.Change { Wanted: var wanted })
+                // This process is about to exit and cannot wait out the dampening delay.
+                ToolOutcome.Dampen dampen => new ToolOutcome.Change(new CibChange.SetAttribute(
+                    dampen.Node, dampen.Name, dampen.Value, IsPermanent: false, CibChange.AgentReason)),
+                var other => other,
+            };
+            if (step is not ToolOutcome.Change change)
             {
                 return await PrintResult(name, step, output, error);
             }
 
-            var sent = await client.Post(
-                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default);
+            var (wanted, sent) = await Send(client, change);
             if (sent.Value is { Outcome: "fail" } moved && IsRevisionConflict(wanted, moved.Revision) && tries < MaxAttempts)
             {
                 continue;
@@ -171,6 +174,23 @@ internal static class AgentTools
 
             return await PrintResult(name, OutcomeOf(sent.Value, sent.Error), output, error);
         }
+    }
+
+    // Returns the first change that fails, or else the last one.
+    private static async Task<(CibChange Change, ApiResult<ChangeReply> Reply)> Send(
+        NodeClient client, ToolOutcome.Change step)
+    {
+        Task<ApiResult<ChangeReply>> Post(CibChange change) =>
+            client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, default);
+        foreach (var change in step.Before)
+        {
+            if (await Post(change) is { Value: not { Outcome: "ok" } } failure)
+            {
+                return (change, failure);
+            }
+        }
+
+        return (step.Wanted, await Post(step.Wanted));
     }
 
     private static ToolOutcome OutcomeOf(ChangeReply? reply, ErrorReply? refusal) => reply switch
@@ -195,6 +215,9 @@ internal static class AgentTools
             case ToolOutcome.Fail fail:
                 await error.WriteLineAsync($"{name}: {fail.Text}");
                 return fail.ExitCode;
+            case ToolOutcome.Print { File: var (path, text) } when PrivateFile.Write(path, text) is { Length: > 0 } why:
+                await error.WriteLineAsync($"{name}: Cannot write {path}: {why}");
+                return ExitCode.Failed;
             case ToolOutcome.Print { Text.Length: > 0 } print:
                 await output.WriteLineAsync(print.Text);
                 return print.Code;

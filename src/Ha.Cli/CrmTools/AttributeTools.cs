@@ -39,6 +39,11 @@ internal static class AttributeTools
     {
         var node = options["node"] ?? options["node-uname"] ?? options["uname"];
         var type = options["type"];
+        if (options["lifetime"] is not (null or "reboot" or "forever"))
+        {
+            return new ToolOutcome.Fail(ExitCode.Usage, "--lifetime must be reboot or forever.");
+        }
+
         if (options.Has("utilization"))
         {
             return Capacity(options, context, NodeOf(context, node));
@@ -47,9 +52,12 @@ internal static class AttributeTools
         if (type is "crm_config" or "rsc_defaults" or "op_defaults" or "tickets"
             || (type is null && node is null && !options.Has("lifetime") && !options.Has("promotion")))
         {
-            return type is null or "crm_config"
-                ? ClusterOption(options, context)
-                : new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not supported.");
+            return type switch
+            {
+                null or "crm_config" => ClusterOption(options, context),
+                "tickets" => new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not supported."),
+                _ => Default(options, context, type),
+            };
         }
 
         var isPromotion = options.Has("promotion");
@@ -61,7 +69,7 @@ internal static class AttributeTools
                 : "--name is required.");
         }
 
-        var lifetime = options["lifetime"] ?? (isPromotion || type is "status" ? "reboot" : "forever");
+        var lifetime = options["lifetime"] ?? (isPromotion || type is "status" or "reboot" ? "reboot" : "forever");
         return OnNode(options, context, NodeOf(context, node), name, lifetime is "forever", IsQuiet(options));
     }
 
@@ -129,9 +137,14 @@ internal static class AttributeTools
             return new ToolOutcome.Fail(ExitCode.Usage, "--resource is required.");
         }
 
-        if (options.Has("delete") || options["update"] is "0")
+        if (IsDeletion(options) || (options["update"] ?? options["attr-value"]) is "0")
         {
             return new ToolOutcome.Change(new CibChange.Cleanup(resource, node, "crm_failcount"));
+        }
+
+        if (IsChange(options))
+        {
+            return new ToolOutcome.Fail(ExitCode.Usage, "A fail count cannot be set. Use --delete to clear it.");
         }
 
         var prefix = $"fail-count-{resource}#";
@@ -214,9 +227,10 @@ internal static class AttributeTools
             return new ToolOutcome.Fail(ExitCode.NoSuchObject, $"Node {node} does not exist.");
         }
 
-        if (options.Has("delete") || options.Has("delete-attr"))
+        if (IsDeletion(options))
         {
-            return Write(context, node, name, null, isPermanent);
+            return (isPermanent ? DeleteConfigured(options, context, node, name) : null)
+                ?? Write(context, node, name, null, isPermanent);
         }
 
         if ((options["update"] ?? options["attr-value"]) is { } wanted)
@@ -244,24 +258,69 @@ internal static class AttributeTools
             return new ToolOutcome.Fail(ExitCode.Usage, "--name is required.");
         }
 
-        var present = context.Cib.Configuration.Property(name);
-        if (options.Has("delete") || options.Has("delete-attr"))
+        // An option has one value, whichever of its names a caller uses.
+        var (configuration, current) = (context.Cib.Configuration, OptionNames.ToPacemaker3(name));
+        var stored = configuration.Property(current) is null ? name : current;
+        var present = configuration.Property(stored)
+            ?? (name == "cluster-name" && configuration.ClusterName.Length > 0 ? configuration.ClusterName : null);
+        if (IsDeletion(options))
         {
-            return present is null
-                ? new ToolOutcome.Print("")
-                : new ToolOutcome.Change(new CibChange.SetProperty(name, null, "crm_attribute"));
+            return IsConfigured(configuration.Properties, stored)
+                ? CibUpdate.SetValue(
+                    context, cib => CibEdit.Section(cib, "crm_config")!, "cluster_property_set", OptionNames.ToPacemaker21(stored), null)
+                : ToolOutcome.Of(present is null ? [] : [new CibChange.SetProperty(stored, null, "crm_attribute")]);
         }
 
         if ((options["update"] ?? options["attr-value"]) is { } wanted)
         {
-            return present == wanted
-                ? new ToolOutcome.Print("")
-                : new ToolOutcome.Change(new CibChange.SetProperty(name, wanted, "crm_attribute"));
+            CibChange.SetProperty[] changes =
+            [
+                new(OptionSets.Prefix + current, options["set-name"], "crm_attribute"), new(
+                    current, wanted, "crm_attribute"),
+            ];
+            return ToolOutcome.Of(
+                [.. changes.Where(one => one.Value is not null && one.Value != configuration.Property(one.Name))]);
         }
 
         return (present ?? options["default"]) is { } value
             ? new ToolOutcome.Print(IsQuiet(options) ? value : $"scope=crm_config  name={name} value={value}")
             : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"The cluster option {name} is not set.");
+    }
+
+    private static ToolOutcome Default(ToolOptions options, ToolContext context, string section)
+    {
+        if ((options["name"] ?? options["attr-name"]) is not { Length: > 0 } name)
+        {
+            return new ToolOutcome.Fail(ExitCode.Usage, "--name is required.");
+        }
+
+        if (IsChange(options))
+        {
+            return CibUpdate.SetValue(
+                context, cib => CibEdit.Section(cib, section)!, "meta_attributes", name, options["update"] ?? options["attr-value"]);
+        }
+
+        var configuration = context.Cib.Configuration;
+        var sets = section == "op_defaults" ? configuration.OperationDefaults : configuration.ResourceDefaults;
+        return (sets.EffectiveValue(name) ?? options["default"]) is { } value
+            ? new ToolOutcome.Print(IsQuiet(options) ? value : $"scope={section}  name={name} value={value}")
+            : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"The default {name} is not set.");
+    }
+
+    /// <summary>True if the configuration has the name, so that deleting it needs a new revision.</summary>
+    public static bool IsConfigured(ValueList<AttributeSet> sets, string name) => sets
+        .Where(set => !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).FindFirst(name) is not null;
+
+    private static ToolOutcome? DeleteConfigured(ToolOptions options, ToolContext context, string node, string name)
+    {
+        var known = context.Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node);
+        var (kind, sets, key) = options.Has("utilization")
+            && name.StartsWith(CibChange.CapacityPrefix, StringComparison.Ordinal)
+            ? ("utilization", known?.Utilization, name[CibChange.CapacityPrefix.Length..])
+            : ("instance_attributes", known?.Attributes, name);
+        return !IsConfigured(sets ?? [], key) ? null : CibUpdate.SetValue(
+            context, cib => CibEdit.Section(cib, "nodes")!.Elements()
+                .First(one => CibEdit.IdOf(one) == known!.Id), kind, key, null);
     }
 
     // Returns the change that sets a node attribute. If the value is unchanged, nothing is written to the replicated
@@ -304,7 +363,9 @@ internal static class AttributeTools
     private static bool IsQuiet(ToolOptions options) => options.Has("quiet") || options.Has("Quiet");
 
     private static bool IsChange(ToolOptions options) =>
-        options.Has("update") || options.Has("attr-value") || options.Has("delete") || options.Has("delete-attr");
+        options.Has("update") || options.Has("attr-value") || IsDeletion(options);
+
+    private static bool IsDeletion(ToolOptions options) => options.Has("delete") || options.Has("delete-attr");
 
     private static string? CurrentValue(Cib cib, string node, string name, bool isPermanent) =>
         isPermanent ? Permanent(cib, node, name) : Transient(cib, node, name);

@@ -204,7 +204,13 @@ internal static class CibEdit
             ? scope.DescendantsAndSelf(given.Name).FirstOrDefault()
             : FindMatch(scope.DescendantsAndSelf(), given);
 
-    private static string? IdOf(XElement element) => element.Attribute("id")?.Value;
+    public static string? IdOf(XElement element) => element.Attribute("id")?.Value;
+
+    public static (long Admin, long Epoch) VersionOf(XElement cib)
+    {
+        long Number(string name) => long.TryParse(cib.Attribute(name)?.Value, out var number) ? number : 0;
+        return (Number("admin_epoch"), Number("epoch"));
+    }
 
     private static string Shown(XElement element) =>
         IdOf(element) is { } id ? $"<{element.Name} id=\"{id}\">" : $"<{element.Name}>";

@@ -42,7 +42,9 @@ internal static class CibPatch
             return Apply(root, after!) is { } refusal ? refusal : new ToolOutcome.Print(root.ToString());
         }
 
-        return Between(before!, after!) is { } patch
+        var patch = Between(before!, after!);
+        patch?.Elements("version").Where(_ => options.Has("no-version")).Remove();
+        return patch is not null
             ? new ToolOutcome.Print(patch.ToString()) { Code = ExitCode.Failed }
             : new ToolOutcome.Print("");
     }
@@ -74,7 +76,14 @@ internal static class CibPatch
                 ExitCode.RevisionMoved, "Call failed: Update was older than existing configuration. Query the CIB again and create a new patch.");
         }
 
-        foreach (var change in patch.Elements("change"))
+        // A position refers to the result. Moved elements therefore go to the end first, and are then inserted in the
+        // order of their positions, together with the new ones.
+        foreach (var move in patch.Elements("change").Where(change => change.Attribute("operation")?.Value == "move"))
+        {
+            _ = Change(cib, new XElement("change", move.Attribute("operation"), move.Attribute("path")));
+        }
+
+        foreach (var change in patch.Elements("change").OrderBy(PositionOf))
         {
             if (!Change(cib, change))
             {
@@ -103,10 +112,19 @@ internal static class CibPatch
                 new XElement("change-result", new XElement(after.Name, after.Attributes()))));
         }
 
+        var (oldSteps, newSteps) = (before.Elements().Select(CibEdit.StepTo), after.Elements().Select(CibEdit.StepTo));
+        var isReordered = !oldSteps.Intersect(newSteps).SequenceEqual(newSteps.Intersect(oldSteps));
         foreach (var (position, child) in after.Elements().Index())
         {
             if (CibEdit.FindMatch(before.Elements(), child) is { } old)
             {
+                if (isReordered)
+                {
+                    changes.Add(new XElement(
+                        "change", new XAttribute("operation", "move"),
+                        new XAttribute("path", path + CibEdit.StepTo(child)), new XAttribute("position", position)));
+                }
+
                 Compare(old, child, path + CibEdit.StepTo(child), changes);
             }
             else
@@ -142,6 +160,8 @@ internal static class CibPatch
             case "create" when change.Elements().FirstOrDefault() is { } made:
                 Insert(target, made, change);
                 return true;
+            case "create" when change.Nodes().OfType<XComment>().Any():
+                return true;
             case "move" when target.Parent is { } parent:
                 target.Remove();
                 Insert(parent, target, change);
@@ -163,11 +183,13 @@ internal static class CibPatch
         }
     }
 
+    private static int PositionOf(XElement change) => change.Attribute("operation")?.Value is "create" or "move"
+        && int.TryParse(change.Attribute(
+            "position")?.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var at) ? at : -1;
+
     private static void Insert(XElement parent, XElement child, XElement change)
     {
-        var isThere = int.TryParse(
-            change.Attribute("position")?.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var position);
-        if (isThere && parent.Elements().ElementAtOrDefault(position) is { } next)
+        if (parent.Elements().ElementAtOrDefault(PositionOf(change)) is { } next)
         {
             next.AddBeforeSelf(child);
         }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Xml.Linq;
 using Ha.Api;
 using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.CrmMon;
 using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
@@ -27,6 +28,10 @@ internal static class FencingTools
         var asked = options.LastOf("fence", "reboot", "unfence", "confirm", "history", "last", "list-registered");
         switch (asked)
         {
+            case not ("history" or "last") when options["output-as"] is not (null or "text"):
+                return new ToolOutcome.Fail(ExitCode.Unknown, "--output-as is supported only with --history and --last.");
+            case "fence" or "reboot" when Seconds(options["delay"]) > 0:
+                return new ToolOutcome.Fail(ExitCode.Unknown, "--delay is not supported, and the node was not fenced.");
             case "fence" or "reboot" or "unfence":
                 return Fence(options, context, options[asked]!, asked switch { "fence" => "off", "reboot" => "reboot", _ => "on" });
             case "confirm":
@@ -73,6 +78,8 @@ internal static class FencingTools
     private static ToolOutcome History(ToolOptions options, ToolContext context, string node)
     {
         var records = context.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node).ToList();
+        records = options.Has("last")
+            ? [.. records.Where(one => one.State == FencingState.Succeeded).TakeLast(1)] : records;
         if (options["output-as"] != "xml")
         {
             return new ToolOutcome.Print(string.Join('\n', records.Select(record => options.Has("quiet")
@@ -80,12 +87,9 @@ internal static class FencingTools
                 : $"{record.Action} of {record.Target}: {StateOf(record)}")));
         }
 
-        return new ToolOutcome.Print(new XElement(
-            "pacemaker-result", new XAttribute("api-version", "2.25"), new XAttribute("request", "stonith_admin"),
-            new XElement("fence_history", new XAttribute("target", node), records.Select(record => new XElement(
-                "fence_event", new XAttribute("action", record.Action), new XAttribute("target", record.Target),
-                new XAttribute("client", record.Origin), new XAttribute("origin", record.Executor),
-                new XAttribute("status", StateOf(record)), new XAttribute("extended-status", StateOf(record)))))).ToString());
+        return MonitorTool.Result("stonith_admin", [new XElement(
+            "list", new XAttribute("name", "Fencing history"), new XAttribute("count", records.Count),
+            records.Select(MonitorStatus.FenceEvent))]);
     }
 
     private static string StateOf(FencingRecord record) => record.State switch

@@ -11,11 +11,6 @@ internal static class ToolFencing
     private const long DefaultTimeoutSeconds = 120;
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>True for a fencing command, which may take longer than the timeout of a request to the
-    /// daemon.</summary>
-    public static bool IsLongRunning(string name, ToolOptions options) =>
-        name == "stonith_admin" && (options.Has("fence") || options.Has("reboot") || options.Has("unfence"));
-
     /// <summary>Submits the request and polls until fencing succeeds, fails or times out.</summary>
     /// <param name="client">The client for the local daemon.</param>
     /// <param name="step">The fencing request.</param>

@@ -17,7 +17,7 @@ internal static class ToolFiles
 
     /// <summary>True if the command reads files or standard input of the caller.</summary>
     public static bool AreNeeded(string name, ToolOptions options) =>
-        name == "crm_diff" || (name == "cibadmin" && (options.Has("xml-file") || options.Has("xml-pipe")));
+        name == "crm_diff" || options.Has("xml-file") || options.Has("xml-pipe") || options.Has("save-output");
 
     /// <summary>Reads the command's input files.</summary>
     /// <returns>The inputs named by options, the context built from CIB_file (null if it is not set), and an error
@@ -63,7 +63,7 @@ internal static class ToolFiles
                     return new ToolOutcome.Fail(ExitCode.Failed, $"Cannot write the CIB file (set by the environment variable {FileVariable}): {e.Message}");
                 }
 
-            case ToolOutcome.Change:
+            case not (ToolOutcome.Print or ToolOutcome.Fail):
                 return new ToolOutcome.Fail(
                     ExitCode.Unknown, $"The environment variable {FileVariable} is set, and only cibadmin can modify a CIB file. Unset {FileVariable} to change the live cluster.");
             default:

@@ -11,15 +11,31 @@ internal abstract record ToolOutcome
     {
     }
 
+    /// <summary>Returns the outcome that commits the changes in order.</summary>
+    public static ToolOutcome Of(IReadOnlyList<CibChange> changes) =>
+        changes.Count == 0 ? new Print("") : new Change(changes[^1]) { Before = [.. changes.SkipLast(1)] };
+
     /// <summary>Prints the text and exits with <see cref="Code"/>.</summary>
     public sealed record Print(string Text) : ToolOutcome
     {
         /// <summary>The exit status; 0 unless it conveys a result, as with crm_diff.</summary>
         public int Code { get; init; }
+
+        /// <summary>A file to write first; null for none.</summary>
+        public (string Path, string Text)? File { get; init; }
     }
 
     /// <summary>Submits a change to the replicated log, and succeeds once it is committed.</summary>
-    public sealed record Change(CibChange Wanted) : ToolOutcome;
+    public sealed record Change(CibChange Wanted) : ToolOutcome
+    {
+        /// <summary>The changes to commit first.</summary>
+        public ValueList<CibChange> Before { get; init; }
+
+        public IEnumerable<CibChange> All => Before.Append(Wanted);
+    }
+
+    /// <summary>Submits a change, if there is one, and waits until the cluster is idle.</summary>
+    public sealed record Wait(CibChange? Wanted, TimeSpan Limit) : ToolOutcome;
 
     /// <summary>Writes the text to the file named by CIB_file.</summary>
     public sealed record Rewrite(string Text) : ToolOutcome;
@@ -57,6 +73,12 @@ internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string?
     /// <summary>The nodes that this node can reach now; null if unknown. Without an epoch, the CIB is out of
     /// date.</summary>
     public ValueList<string>? Reachable { get; init; }
+
+    /// <summary>True if a handler of DRBD is the caller.</summary>
+    public bool IsFromDrbd { get; init; }
+
+    /// <summary>The Unix time, the user and the node of the last revision.</summary>
+    public (long At, string User, string Node) LastChange { get; init; } = (0, "", "");
 
     /// <summary>The current Unix time in seconds.</summary>
     public long Now { get; init; }

@@ -10,7 +10,16 @@ namespace Ha.Node.Alerts;
 internal static class AlertProgramChecks
 {
     private const string Fix = "make root the owner of the program and its directories, and remove write access for others";
+    private const string PacemakerUser = "hacluster";
     private const string NoResponse = "the program's file system does not respond";
+
+    private static uint TrustedUser => ScriptAccount.Find(PacemakerUser)?.User ?? 0;
+
+    /// <summary>Returns the command for a program that is not refused. One that Pacemaker's user can modify, as in
+    /// /var/lib/pacemaker, runs as that user.</summary>
+    public static IReadOnlyList<string> CommandFor(string program) =>
+        ScriptSecurity.Problem([Path.GetFullPath(program)]) is not null
+        && ScriptAccount.Prepare(PacemakerUser, [program], out var command).Length == 0 ? command : [program];
 
     /// <summary>Returns why this process must not run the program; empty if it may.</summary>
     public static string Refusal(string program) =>
@@ -34,7 +43,8 @@ internal static class AlertProgramChecks
     }
 
     private static string? Problem(string program) => !Environment.IsPrivilegedProcess ? null
-        : StatWithTimeout.Try(program, () => ScriptSecurity.Problem([Path.GetFullPath(program)]), out var problem)
+        : StatWithTimeout.Try(
+            program, () => ScriptSecurity.Problem([Path.GetFullPath(program)], TrustedUser), out var problem)
         ? problem
         : NoResponse;
 

@@ -89,7 +89,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         var variables = notification.Variables.Concat(notification.Alert.Parameters).DistinctBy(pair => pair.Key)
             .ToValueMap(pair => pair.Key, pair => pair.Value);
         var (error, mayTryAgain) = await AlertProgram.Call(
-            notification.Alert.Path, variables, notification.Alert.Timeout, cancel);
+            AlertProgramChecks.CommandFor(notification.Alert.Path), variables, notification.Alert.Timeout, cancel);
         return new DeliveryResult(error, !mayTryAgain);
     }
 

@@ -14,6 +14,9 @@ namespace Ha.Node.Api;
 /// stderr.</summary>
 internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAttributes pending)
 {
+    // What ha-front sends in place of the resource instance if a handler of DRBD calls it.
+    private const string DrbdCaller = "#drbd";
+
     public Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, Run);
 
     private async Task Run(HttpContext context, byte[] body)
@@ -34,7 +37,9 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             return;
         }
 
-        if (ToolFiles.AreNeeded(name, options) || ToolFencing.IsLongRunning(name, options))
+        var step = ToolFiles.AreNeeded(name, options) ? null
+            : await Decide(context, resource, context => decide(options, context));
+        if (step is null or ToolOutcome.Fencing or ToolOutcome.Wait)
         {
             // This call reads files or may block for a long time, so the daemon refuses it. The client (ha-front) then
             // runs the full ha executable, which has the caller's file permissions.
@@ -43,7 +48,6 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             return;
         }
 
-        var step = await Decide(context, resource, context => decide(options, context));
         await Respond(context, name, step);
     }
 
@@ -56,8 +60,11 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 EncodedCibCache.For(ApiServer.RoleOf(context, view.Cib.Configuration), pending.ApplyTo(view.Cib)),
                 view.Self,
                 view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true },
-                resource.Length > 0 ? resource : null)
+                resource is "" or DrbdCaller ? null : resource)
             {
+                IsFromDrbd = resource == DrbdCaller,
+                LastChange = node.LastRevision is { } last
+                    ? (last.At.ToUnixTimeSeconds(), last.Who, last.From) : (0, "", ""),
                 Agents = () => BuiltInAgents.Catalog,
                 Reachable = view.IsActive ? null : view.LinkMembers,
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
@@ -68,23 +75,38 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 step = await Dampen(context, dampen);
             }
 
-            if (step is not ToolOutcome.Change { Wanted: var wanted })
+            if (step is not ToolOutcome.Change change)
             {
                 return step;
             }
 
-            if (changes.Refusal(context, AccessRoles.RequiredFor(wanted)) is { } refusal)
+            if (changes.Refusal(context, change.All.Max(AccessRoles.RequiredFor)) is { } refusal)
             {
                 return new ToolOutcome.Fail(ExitCode.NotPermitted, refusal);
             }
 
-            var end = await Commit(wanted, ApiServer.PrincipalOf(context), context.RequestAborted);
+            var (wanted, end) = await CommitAll(context, change);
             if (end is not ToolOutcome.Fail || !AgentTools.IsRevisionConflict(wanted, node.View.Cib.Revision)
                 || tries == AgentTools.MaxAttempts)
             {
                 return end;
             }
         }
+    }
+
+    // Returns the first change that fails, or else the last one.
+    private async Task<(CibChange Change, ToolOutcome End)> CommitAll(HttpContext context, ToolOutcome.Change step)
+    {
+        foreach (var change in step.All)
+        {
+            if (await Commit(
+                change, ApiServer.PrincipalOf(context), context.RequestAborted) is ToolOutcome.Fail failure)
+            {
+                return (change, failure);
+            }
+        }
+
+        return (step.Wanted, new ToolOutcome.Print(""));
     }
 
     // Implements attribute dampening: stores the value in a separate attribute that all nodes can see, and copies it to

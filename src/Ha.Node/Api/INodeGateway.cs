@@ -21,6 +21,9 @@ internal interface INodeGateway
     /// <summary>What this daemon has observed outside the log.</summary>
     LocalFacts Local => LocalFacts.None;
 
+    /// <summary>The latest revision that this daemon has seen, without its content.</summary>
+    PastRevision? LastRevision => null;
+
     /// <summary>Carries out requests for the cluster's hosts; null if the node supports none.</summary>
     Hosts.HostService? HostService => null;
 

@@ -10,6 +10,7 @@ using Ha.Cli.Commands.Queries;
 using Ha.Cli.Commands.Simulation;
 using Ha.Cli.Commands.VirtualRouters;
 using Ha.Node.Commands.Recipes;
+using Ha.Node.Takeover;
 
 namespace Ha.Node.Commands;
 
@@ -61,6 +62,7 @@ internal static class CommandTree
         WebCommand.AddTo(root);
         TokenCommands.AddTo(root);
         BackupCommands.AddTo(root);
+        root.Add(TakeoverCommand.Create());
         root.Add(ReportCommand.Make(Run));
         HistoryCommands.AddTo(root);
         SimulateCommand.AddTo(root);

@@ -95,7 +95,7 @@ internal static class SetupSteps
     /// <returns>An error message; empty on success.</returns>
     public static string SaveFiles(NodeSettings settings, string config, string name, NodeList list, string key)
     {
-        var error = SaveSettings(settings, config, name);
+        var error = SaveSettings(settings, config, name, isEmbedded: true);
         error = error.Length > 0 ? error : PrivateFile.Write(settings.KeyFile, key);
         return error.Length > 0 ? error : SettingsFile.Write(settings.NodesFile, NodesFile.Write(list));
     }
@@ -104,11 +104,11 @@ internal static class SetupSteps
     public static string Describe(IEnumerable<EngineNode> nodes) =>
         string.Join(", ", nodes.Select(node => $"{node.Name} ({string.Join(", ", node.Addresses)})"));
 
-    // Preserves the existing node.conf and appends only the settings that must change.
-    private static string SaveSettings(NodeSettings settings, string config, string name)
+    /// <summary>Preserves the existing node.conf and appends only the settings that must change.</summary>
+    public static string SaveSettings(NodeSettings settings, string config, string name, bool isEmbedded)
     {
         var text = new StringBuilder();
-        text.Append(settings.Engine == "embedded" ? "" : "engine = embedded\n");
+        text.Append(settings.Engine == "embedded" || !isEmbedded ? "" : "engine = embedded\n");
         text.Append(settings.Name == name ? "" : $"name = {Hocon.HoconWriter.Line(Hocon.HoconWriter.Text(name))}\n");
         if (text.Length == 0)
         {

@@ -44,6 +44,8 @@ internal sealed class HistoryRecorder : IDisposable
             (node, content) => send(new ReplicaMessage.SendDirect(node, content)));
     }
 
+    public PastRevision? LastRevision => _revisions.Latest();
+
     public EventLog Events { get; } = new();
 
     /// <summary>True if the history is written to a database.</summary>

@@ -55,6 +55,15 @@ internal sealed class RevisionLog
         }
     }
 
+    /// <summary>Returns the latest revision without its content, or null.</summary>
+    public PastRevision? Latest()
+    {
+        lock (_gate)
+        {
+            return _revisions.LastOrDefault().Revision;
+        }
+    }
+
     /// <summary>Returns the revisions above the given number, oldest first.</summary>
     public IReadOnlyList<PastRevision> After(long number)
     {

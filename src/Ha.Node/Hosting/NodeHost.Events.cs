@@ -12,6 +12,7 @@ using Ha.Node.Alerts;
 using Ha.Node.Commands;
 using Ha.Node.Events;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Hosting;
 
@@ -108,5 +109,16 @@ internal sealed partial class NodeHost
     }
 
     private CibChange? NextAnnouncement() => NodeBuild.NextAnnouncement(View, _version) ?? NodeBuild.Pending(
-        View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)));
+        View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)))
+        ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _isBesidePacemaker ? "true" : null);
+
+    private async Task WatchForPacemaker()
+    {
+        using var timer = new PeriodicTimer(PacemakerCheck.Interval, TimeProvider.System);
+        while (await timer.WaitForNextTickAsync() && !End.IsCompleted)
+        {
+            _isBesidePacemaker = PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader());
+            AnnounceBuild();
+        }
+    }
 }

@@ -92,6 +92,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
+    private volatile bool _isBesidePacemaker;
     private volatile bool _dropsWatchdog;
     private bool _isLeaveRequested;
     private readonly Func<Cib, bool> _mayRunResources;
@@ -175,6 +176,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     /// <inheritdoc/>
     public ReplicaView View { get; private set; }
 
+    /// <inheritdoc/>
+    public PastRevision? LastRevision => _history.LastRevision;
+
     /// <summary>Completes with the exit code when the daemon must exit.</summary>
     public Task<int> End => _end.Task;
 
@@ -195,6 +199,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
         StartDrivingProcedures();
         StartReportingConditions();
+        _ = WatchForPacemaker();
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         await StartupWaits.Loaded(this, _initialView, End);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);

@@ -1,11 +1,16 @@
+using Ha.Node.Takeover;
+using Ha.Resources.Linux;
+
 namespace Ha.Node.Hosting;
 
-/// <summary>Detects a running Pacemaker when the daemon starts. Two cluster managers on one host would start and fence
+/// <summary>Detects a running Pacemaker. Two cluster managers on one host would start and fence
 /// independently of each other.</summary>
 internal static class PacemakerCheck
 {
     // This list is specific to the network namespace, so Pacemaker in a container does not count.
     private const string Sockets = "/proc/net/unix";
+
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     /// <summary>Refuses the start or logs a warning if Pacemaker is running.</summary>
     /// <remarks>A daemon that has inherited resources must start, or its node would be fenced. With the embedded
@@ -17,18 +22,27 @@ internal static class PacemakerCheck
     /// <summary>Does the same for the given lines of /proc/net/unix.</summary>
     public static void Run(IEnumerable<string> sockets, bool isEmbedded, bool inheritsResources, Action<string> warn)
     {
-        // libqb pads the name of an abstract socket with zero bytes, which the list shows as @.
-        if (!sockets.Any(line => line.TrimEnd('@') is var name
-            && (name.EndsWith(" @pacemakerd", StringComparison.Ordinal) || name.EndsWith("/pacemakerd", StringComparison.Ordinal))))
+        if (!IsListed(sockets))
         {
             return;
         }
 
         if (!isEmbedded && !inheritsResources)
         {
-            throw new IOException("Pacemaker is running on this host, and it would manage the same corosync cluster as ha. Run 'systemctl disable --now pacemaker', and then start ha again");
+            throw new IOException("Pacemaker is running on this host, and it would manage the same corosync cluster as ha. To replace Pacemaker, run 'ha takeover'");
         }
 
         warn("Pacemaker is running on this host. If it manages the same resources as ha, those resources can be started twice. Stop either Pacemaker or ha.");
     }
+
+    /// <summary>True if Pacemaker runs and may manage the same resources. Debian starts an empty Pacemaker when it
+    /// installs some agents, which is harmless beside the embedded engine.</summary>
+    public static bool Competes(bool isEmbedded, IHostReader host) =>
+        (!isEmbedded || host.Read(PacemakerTools.CibFile).Contains("<primitive", StringComparison.Ordinal))
+        && IsListed(host.Read(Sockets).Split('\n'));
+
+    // libqb pads the name of an abstract socket with zero bytes, which the list shows as @.
+    private static bool IsListed(IEnumerable<string> sockets) => sockets.Any(line => line.TrimEnd('@') is var name
+        && (name.EndsWith(" @pacemakerd", StringComparison.Ordinal)
+            || name.EndsWith("/pacemakerd", StringComparison.Ordinal)));
 }

@@ -14,11 +14,12 @@ public static class AlertProgram
     /// <summary>Runs an alert agent, and kills it at the timeout.</summary>
     /// <returns>An error message (empty on success), and whether the agent's exit code asks for a retry.</returns>
     public static async Task<(string Trouble, bool MayTryAgain)> Call(
-        string program, ValueMap<string> variables, TimeSpan timeout, CancellationToken cancel)
+        IReadOnlyList<string> command, ValueMap<string> variables, TimeSpan timeout, CancellationToken cancel)
     {
         var environment = variables.ToDictionary(pair => pair.Key, pair => pair.Value, StringComparer.Ordinal);
         environment.TryAdd("PATH", Path);
-        var end = await ChildProcess.Run(program, [program], environment, "", timeout, cancel);
+        var program = command[^1];
+        var end = await ChildProcess.Run(command[0], command, environment, "", timeout, cancel);
         return end switch
         {
             { SpawnError: not 0 } => ($"cannot execute {program}: {Marshal.GetPInvokeErrorMessage(end.SpawnError)}", false),

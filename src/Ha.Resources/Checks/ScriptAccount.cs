@@ -57,7 +57,7 @@ internal static unsafe class ScriptAccount
         return "";
     }
 
-    private static (uint User, uint Group)? Find(string name)
+    public static (uint User, uint Group)? Find(string name)
     {
         if (s_known.TryGetValue(name, out var known))
         {

@@ -15,8 +15,8 @@ internal static class ScriptSecurity
     /// <summary>Returns a description of the first path that a non-root user can modify, or null if there is
     /// none.</summary>
     /// <param name="command">The executable's absolute path, followed by its arguments.</param>
-    public static string? Problem(IReadOnlyList<string> command) =>
-        FilesOf(command).Select(ProblemOf).FirstOrDefault(problem => problem is not null);
+    public static string? Problem(IReadOnlyList<string> command, uint trustedUser = 0) =>
+        FilesOf(command).Select(path => ProblemOf(path, trustedUser)).FirstOrDefault(problem => problem is not null);
 
     /// <summary>Returns the programs and scripts that a command executes.</summary>
     public static IEnumerable<string> FilesOf(IReadOnlyList<string> command)
@@ -56,7 +56,7 @@ internal static class ScriptSecurity
         _ => false,
     };
 
-    private static string? ProblemOf(string path)
+    private static string? ProblemOf(string path, uint trustedUser)
     {
         var links = 0;
         var done = "/";
@@ -76,7 +76,7 @@ internal static class ScriptSecurity
                 return null;
             }
 
-            if (WriterOf(facts) is { } writer)
+            if (WriterOf(facts, trustedUser) is { } writer)
             {
                 return $"{next} can be modified by {writer}";
             }
@@ -104,8 +104,8 @@ internal static class ScriptSecurity
     }
 
     // A sticky directory such as /tmp is safe: any user can create files in it, but cannot replace those of others.
-    private static string? WriterOf(FileStat facts) =>
-        facts.UserId != 0 ? $"user {facts.UserId}"
+    private static string? WriterOf(FileStat facts, uint trustedUser) =>
+        facts.UserId != 0 && facts.UserId != trustedUser ? $"user {facts.UserId}"
         : facts.Kind == FileKind.Link ? null
         : facts.Kind == FileKind.Folder && (facts.Mode & UnixFileMode.StickyBit) != 0 ? null
         : (facts.Mode & UnixFileMode.OtherWrite) != 0 ? "any user"

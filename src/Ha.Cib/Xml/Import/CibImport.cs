@@ -28,6 +28,10 @@ public static class CibImport
     private static readonly (string Option, string Attribute)[] s_operationDefaults =
         [("default-action-timeout", "timeout")];
 
+    /// <summary>False for a note about an unknown setting, or about another form with the same meaning.</summary>
+    public static bool IsLoss(Diagnostic note) =>
+        note.Code is not ("HA4103" or "HA4106" or "HA4110" or "HA4113" or "HA4118");
+
     /// <summary>Converts a configuration.</summary>
     /// <param name="original">The configuration as read by <see cref="CibXmlReader"/>.</param>
     /// <param name="agents">Additional agent-specific checks; null for none.</param>
@@ -99,9 +103,11 @@ public static class CibImport
     /// <summary>Converts the cluster options, translating legacy names.</summary>
     internal static ValueList<AttributeSet> PropertiesOf(Configuration imported, ImportNotes notes)
     {
+        var first = imported.Properties.Where(set => set is { Id: OptionSets.Bootstrap, Rule: null }).ToList();
         var sets = imported.Properties.Select(set => set with
         {
             Values = set.Values
+                .Where(pair => set.Id == OptionSets.Bootstrap || first.FindFirst(pair.Name) is null)
                 .Where(pair => !s_information.Contains(pair.Name, StringComparer.Ordinal))
                 .Select(pair => pair with { Name = OptionNames.ToPacemaker3(pair.Name) })
                 .ToValueList(),

@@ -12,6 +12,9 @@ public static class EditedConfiguration
     /// survive applying a new configuration file.</summary>
     public const string Source = "cibadmin";
 
+    /// <summary>The reason of the revision that a takeover creates, which brings such constraints along.</summary>
+    public const string TakeoverReason = "taken over from Pacemaker";
+
     private const string OrderNote = "HA4110";
 
     /// <summary>Returns the configuration after the edit.</summary>
@@ -39,6 +42,12 @@ public static class EditedConfiguration
             Resources = resources.Resources,
             Templates = resources.Templates,
             Tags = tags,
+            Nodes = [.. present.Nodes.Select(
+                node => placeOf("nodes", node.Id) is null ? NodeOf(node, edited, notes) : node)],
+            Alerts = [.. edited.Alerts.Select(
+                alert => present.Alerts.FirstOrDefault(old => old.Id == alert.Id) is { } old
+                ? placeOf("alerts", old.Id) is null ? alert with { RetryFor = old.RetryFor } : old : alert)],
+            ClusterName = edited.ClusterName.Length > 0 ? edited.ClusterName : present.ClusterName,
             Constraints = ConstraintsOf(present, edited, placeOf, names, notes),
             Properties = placeOf("crm_config", "") is null
                 ? CibImport.PropertiesOf(edited, notes) : present.Properties,
@@ -88,6 +97,53 @@ public static class EditedConfiguration
         present.Constraints.Any(one => one.Origin.File == Source)
         || present.Resources.SelectMany(ResourceTree.Of).Any(one => one is Primitive { Agent.Type: "drbd" });
 
+    /// <summary>Returns the configuration without the constraints of moves, bans and DRBD's handler.</summary>
+    public static Configuration WithoutState(Configuration configuration) => configuration with
+    {
+        Constraints =
+            [.. configuration.Constraints.Where(one => one.Origin.File != Source || !ImportedState.IsState(one))],
+    };
+
+    /// <summary>Returns the configuration with further constraints, as if cibadmin had created them.</summary>
+    public static Configuration WithConstraints(Configuration configuration, IEnumerable<Constraint> added) =>
+        configuration with
+        {
+            Constraints =
+                ConstraintSection.Known.InOrder([.. configuration.Constraints, .. added.Select(WithCibadminOrigin)]),
+        };
+
+    private static Node NodeOf(Node node, Configuration edited, ImportNotes notes)
+    {
+        var changed = edited.Nodes.FirstOrDefault(one => one.Name == node.Name) ?? node;
+        var marks = node.Attributes.Where(Witnesses.IsMark).ToValueList();
+        var sets = new AttributeLayers(LayerKind.NodeAttributes, node.Name, changed.Attributes, [])
+            .With([.. marks.SelectMany(set => set.Values).Select(pair => pair with { Value = null })]);
+        return node with
+        {
+            Attributes = ImportedValues.Of(sets, null, $"nodes-{node.Name}", node.Name, notes).AddRange(marks),
+            Utilization = ImportedValues.Of(changed.Utilization, null, $"nodes-{node.Name}-utilization", node.Name, notes),
+        };
+    }
+
+    // An operation keeps its key in cluster.conf. The defaults from the agent's metadata, which the view hides, stay.
+    private static Resource WithOldOperations(Resource edited, Resource? old)
+    {
+        if ((edited, old) is not (Primitive now, Primitive before) || now.Agent != before.Agent)
+        {
+            return edited;
+        }
+
+        var written = before.Operations.Where(one => !DefaultMonitors.IsDefault(one)).ToList();
+        var renamed = now.Operations.Select(one => one with
+        {
+            Id = written.Find(same => same.Name == one.Name && same.Interval == one.Interval)?.Id ?? one.Id,
+        }).ToValueList();
+        var defaults = before.Operations.Except(written)
+            .Where(one => now.Operations.All(other => other.Name != one.Name));
+        var areUnique = renamed.DistinctBy(one => one.Id).Count() == renamed.Count;
+        return now with { Operations = [.. areUnique ? renamed : now.Operations, .. defaults] };
+    }
+
     private static string? FindDuplicateId(Configuration edited) =>
         edited.Constraints.Select(one => one.Id)
             .Concat(edited.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id))
@@ -103,8 +159,9 @@ public static class EditedConfiguration
             ? present.Resources[place - present.Templates.Count] : null;
         var changed = edited.Resources.Where(one => Old(one.Id) is null).ToValueList();
         var converted = ImportedResources.Of(edited with { Resources = changed }, present.Nodes, notes);
-        var isNew = converted.Resources.ToDictionary(
-            one => one.Id, one => WithCibadminOrigin(one), StringComparer.Ordinal);
+        var byId = present.Resources.SelectMany(ResourceTree.Of).ToDictionary(one => one.Id, StringComparer.Ordinal);
+        var isNew = ResourceTree.Map(converted.Resources, one => WithOldOperations(one, byId.GetValueOrDefault(one.Id)))
+            .ToDictionary(one => one.Id, one => WithCibadminOrigin(one), StringComparer.Ordinal);
         var all = edited.Resources.Select(one => Old(one.Id) ?? isNew.GetValueOrDefault(one.Id)).OfType<Resource>()
             .ToList();
 

@@ -246,7 +246,14 @@ internal static class ImportedResources
         foreach (var operation in operations)
         {
             var isAgain = kept.Exists(one => one.Name == operation.Name && one.Interval == operation.Interval);
-            if (isAgain || !ResourceReader.Actions.Contains(operation.Name))
+            var isKnown = ResourceReader.Actions.Contains(operation.Name);
+            if (!isKnown && operation is { Name: "methods" or "usage" or "help" or "restart", Interval.Ticks: 0 })
+            {
+                // pcs copies these from an agent's metadata, and no cluster manager calls them.
+                continue;
+            }
+
+            if (isAgain || !isKnown)
             {
                 notes.Add("HA4118", operation.Origin, isAgain
                     ? $"'{owner}': a second {operation.Name} operation with the interval {HoconUnits.Show(operation.Interval)} "

@@ -196,7 +196,8 @@ internal static class ChangeRun
                 + (call.Verbose ? $" (membership epoch {reply.Epoch}, entry {reply.Index} in the cluster's log of changes)" : ""));
         }
 
-        var (idle, error) = wait is { } limit ? await WaitUntilIdle(call, reply.Index, limit, cancel) : (null, null);
+        using var client = call.ConnectForWait();
+        var (idle, error) = wait is { } limit ? await WaitUntilIdle(client, reply.Index, limit, cancel) : (null, null);
         reply = reply with { Settled = wait is null ? null : error is null };
         if (idle is not null && failuresIn(idle) is [var first, ..] failures)
         {
@@ -247,10 +248,9 @@ internal static class ChangeRun
     }
 
     // Returns the CIB once the cluster is idle, or an error such as a timeout.
-    private static async Task<(Cib? Idle, ErrorReply? Error)> WaitUntilIdle(
-        Invocation call, long index, TimeSpan wait, CancellationToken cancel)
+    public static async Task<(Cib? Idle, ErrorReply? Error)> WaitUntilIdle(
+        NodeClient client, long index, TimeSpan wait, CancellationToken cancel)
     {
-        using var client = call.ConnectForWait();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(wait);
         var path = $"v1/settled?index={index.ToString(CultureInfo.InvariantCulture)}";

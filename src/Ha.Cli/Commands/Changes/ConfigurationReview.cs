@@ -23,7 +23,8 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
     {
         var mayAsk = Call.Interactive && !IsConfirmed;
         var isShown = !Call.Json && !Call.Quiet;
-        if (!IsDryRun && ((!mayAsk && !isShown) || ConfigurationChange.IsUnchanged(cib, set)))
+        var isEditedByTools = File is not null && cib.SourceText.Length == 0 && !cib.Configuration.Resources.IsEmpty;
+        if (!IsDryRun && ((!mayAsk && !isShown && !isEditedByTools) || ConfigurationChange.IsUnchanged(cib, set)))
         {
             return (set, ExitCode.Ok);
         }
@@ -64,8 +65,9 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
         {
             var output = mustAsk ? Call.Error : Call.Out;
             await output.WriteAsync(PlainText.Lines(Text(change.Plan)));
-            warnings.ForEach(warning => Call.Error.WriteLine(PlainText.Lines($"Warning: {warning}")));
         }
+
+        warnings.ForEach(warning => Call.Error.WriteLine(PlainText.Lines($"Warning: {warning}")));
 
         var risks = change.Risks.Count > 0 ? $"This change will {string.Join(" and ", change.Risks)}. " : "";
         return !mustAsk ? (set, ExitCode.Ok)

@@ -56,11 +56,13 @@ internal static class ConfigCommands
             return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{(path == "-" ? "The CIB from standard input" : path)} has errors. Nothing was written.");
         }
 
-        var result = CibImport.ToClusterFile(cib.Configuration, call.Root.Agents.Validation);
+        var state = ImportedState.Of(cib);
+        var result = CibImport.ToClusterFile(state.Configuration, call.Root.Agents.Validation);
         var reply = new ImportReply
         {
             Text = result.Text,
-            Notes = [.. diagnostics.Items.Concat(result.Notes).Select(DiagnosticsText.Line)],
+            Notes = [.. diagnostics.Items.Concat(result.Notes).Concat(StateNotes.Of(state))
+                .Select(DiagnosticsText.Line)],
             Problems = [.. result.Problems.Select(DiagnosticsText.Line)],
         };
         if (output is not null && !TryWrite(output, result.Text, out var error))
@@ -130,10 +132,10 @@ internal static class ConfigCommands
                 return code;
             }
 
-            var dialect = parsed.GetValue(version) == "2.1" ? CibDialect.Pacemaker21 : CibDialect.AsWritten;
+            var dialect = parsed.GetValue(version) == "2.1" ? CibDialect.Pacemaker21 : CibDialect.Pacemaker3;
             var text = parsed.GetValue(form) == "conf"
                 ? ClusterFileWriter.Write(cib.Configuration)
-                : CibXmlWriter.Write(RecordRegistry.ForExport(cib), dialect);
+                : CibXmlWriter.Write(RecordRegistry.ForExport(PacemakerView.Of(cib)), dialect);
             if (parsed.GetValue(output) is { } target && !TryWrite(target, text, out var error))
             {
                 return call.Fail(ExitCode.Failed, $"Cannot write {target}: {error}");

@@ -39,7 +39,9 @@ internal static class OutdatedFile
 
         if (undone.Count == 0)
         {
-            return null;
+            // A revision from Pacemaker's tools has no source text, and may be older than those that were compared.
+            return cib.SourceText.Length > 0 || known.Revision >= oldest || oldest == 1 ? null
+                : $"The configuration was changed with cibadmin, pcs or crm after {path} was last applied, and this file may undo that. Run 'ha config show' to get the current file.";
         }
 
         var history = await client.Get("v1/revisions", ReplyJson.Default.RevisionsReply, cancel);

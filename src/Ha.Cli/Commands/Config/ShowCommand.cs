@@ -3,6 +3,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Xml.Import;
 
 namespace Ha.Cli.Commands.Config;
 
@@ -41,10 +42,11 @@ internal static class ShowCommand
         }
 
         // The daemon withholds the text from users who may not see secrets.
-        var text = cib.SourceText.Length > 0 ? cib.SourceText : ClusterFileWriter.Write(cib.Configuration);
+        var text = cib.SourceText.Length > 0 ? cib.SourceText
+            : ClusterFileWriter.Write(EditedConfiguration.WithoutState(cib.Configuration));
         if (cib.SourceText.Length == 0)
         {
-            call.Note("The configuration is shown without its original comments and layout. If you have the admin role, the reason is that the cluster has no copy of the file given to 'ha apply'. "
+            call.Note("The configuration is shown without its original comments and layout. If you have the admin role, the reason is that it was last changed with cibadmin, pcs or crm. "
                 + "Other users never see the original file, and secrets are hidden from them.");
         }
         else if (!ConfigurationChange.IsSourceComplete(cib, call.Root.Agents))

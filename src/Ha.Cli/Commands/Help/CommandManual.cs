@@ -275,6 +275,18 @@ internal static class CommandManual
             """,
             ("Preview a rollback", "ha rollback 7 --dry-run"),
             ("Roll back", "ha rollback 7")),
+        new("takeover", Setup, """
+            Makes HaCluster the manager of a running Pacemaker cluster, while the resources keep running. Run it as
+            root on all nodes at the same time. It freezes, stops and masks Pacemaker, transfers the configuration and
+            the state, and ends maintenance mode only if nothing would be started, stopped or moved. No failure is
+            recovered in between. After an interruption, repeat it on all nodes, with or without --undo.
+
+            --check exits with 0 if the cluster is ready, 20 if it needs changes first, and 78 if it is unsupported.
+            --timeout limits each wait (default: 5 minutes).
+            """,
+            ("Find out what would change", "ha takeover --check"),
+            ("Take over, on each node", "ha takeover"),
+            ("Return to Pacemaker, on each node", "ha takeover --undo")),
         new("backup", Configure, """
             Writes the cluster's configuration and this host's settings, key and secrets to an archive. The archive
             contains passwords, so store it safely. It does not contain the data of your services.

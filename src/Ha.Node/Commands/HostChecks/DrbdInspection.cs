@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Node.Takeover;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Linux;
 
@@ -8,6 +9,9 @@ namespace Ha.Node.Commands.HostChecks;
 /// cluster fences no node, and DRBD's fence-peer handler must ban the promoted role from the peer.</summary>
 internal static class DrbdInspection
 {
+    /// <summary>The words of the finding that prevents a takeover.</summary>
+    public const string Unreachable = "cannot reach the cluster";
+
     private const string Code = "HA2194";
     private const string Tools = "/run/ha/tools";
 
@@ -90,10 +94,13 @@ internal static class DrbdInspection
         {
             yield return new HostFinding(Code, $"the {handler} handler of {resource} runs the script of the opposite handler", fix);
         }
-        else if (command.Contains($"crm-{handler}", StringComparison.Ordinal) && !command.Contains(Tools, StringComparison.Ordinal))
+        else if (command.Contains($"crm-{handler}", StringComparison.Ordinal)
+            && !command.Contains(Tools, StringComparison.Ordinal)
+            && host.List(PacemakerTools.Originals).Count == 0)
         {
             yield return new HostFinding(
-                Code, $"the {handler} handler of {resource} cannot reach the cluster, because {Tools} is not in its PATH (that directory has ha's versions of the Pacemaker tools)", fix);
+                Code, $"the {handler} handler of {resource} {Unreachable}, because {Tools} is not in its PATH (that directory has ha's versions of the Pacemaker tools)",
+                $"install the package ha-pacemaker-tools, or {fix}");
         }
     }
 }

@@ -98,7 +98,7 @@ internal static partial class HostInspection
         parameters.GetValueOrDefault("fstype") is ("ext2" or "ext3" or "ext4" or "xfs" or "btrfs") and var type
         && !BooleanText.IsTrue(parameters.GetValueOrDefault("force_clones"))
         && !(parameters.GetValueOrDefault("options") ?? "").Split(',').Contains("bind")
-            ? [new HostFinding("HA2195", $"{type} is destroyed if two nodes mount it, but this file system is in a clone", "take the resource out of the clone, or use gfs2 or ocfs2")]
+            ? [new HostFinding("HA2195", $"{type} is destroyed if two nodes mount it, but this file system is in a clone", "take the resource out of the clone")]
             : [];
 
     private static async Task<IEnumerable<HostFinding>> OfExclusiveStorage(

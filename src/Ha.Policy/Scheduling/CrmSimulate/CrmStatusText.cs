@@ -42,7 +42,7 @@ internal static class CrmStatusText
         }
     }
 
-    private static void WriteNodes(PolicyRun run, TextWriter text)
+    public static void WriteNodes(PolicyRun run, TextWriter text)
     {
         var lists = new (string Title, bool IsOnline, Func<PolicyNode, bool> Belongs, List<string> Names)[]
         {
@@ -76,7 +76,7 @@ internal static class CrmStatusText
         }
     }
 
-    private static void WriteResource(PolicyRun run, TextWriter text, PolicyResource resource, int depth)
+    public static void WriteResource(PolicyRun run, TextWriter text, PolicyResource resource, int depth)
     {
         switch (resource.Kind)
         {

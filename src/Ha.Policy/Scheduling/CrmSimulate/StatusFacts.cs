@@ -260,7 +260,7 @@ internal static class StatusFacts
         entry.Operation == Tasks.Monitor && entry.Interval == TimeSpan.Zero
         && (entry.Status == OperationStatus.NotInstalled || entry.ExitCode is 2 or 5);
 
-    private static string ExitText(int exitCode) => exitCode switch
+    public static string ExitText(int exitCode) => exitCode switch
     {
         0 => "OK",
         1 => "Error occurred",
@@ -274,7 +274,7 @@ internal static class StatusFacts
         _ => "Not installed",
     };
 
-    private static Role ShownRole(PolicyResource resource) =>
+    public static Role ShownRole(PolicyResource resource) =>
         resource.Role == Role.Started && resource.Top().IsPromotable ? Role.Unpromoted : resource.Role;
 
     private static Role HighestRole(PolicyResource resource)
@@ -315,7 +315,7 @@ internal static class StatusFacts
         return place;
     }
 
-    private static string? PendingState(PolicyResource resource) => resource.PendingTask switch
+    public static string? PendingState(PolicyResource resource) => resource.PendingTask switch
     {
         Tasks.Start => "Starting",
         Tasks.Stop => "Stopping",

@@ -11,7 +11,7 @@ internal static class UnitDropIn
     /// <summary>The target through which the cluster's units are ordered before <see cref="OwnUnit"/>.</summary>
     public const string ResourcesTarget = "ha-resources.target";
 
-    private const string FileName = "50-ha-cluster.conf";
+    public const string FileName = "50-ha-cluster.conf";
 
     /// <summary>Returns the path of a unit's drop-in file.</summary>
     public static string PathOf(string runDirectory, string unit) =>

@@ -1,0 +1,94 @@
+using System.Text.Json;
+using System.Threading.Channels;
+using Ha.Actors.Messaging;
+using Ha.Node.Events;
+
+namespace Ha.Node.Takeover;
+
+/// <summary>The corosync process group in which the <c>ha takeover</c> commands of all nodes meet. If one leaves,
+/// all end, so that no message of one attempt counts in another.</summary>
+internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<string> report, CancellationToken cancel)
+    : IDisposable
+{
+    private const int MaxEvents = 4096;
+    private const int MaxSendAttempts = 300;
+
+    private static readonly TimeSpan s_sendPause = TimeSpan.FromMilliseconds(100);
+
+    // The check refuses an unencrypted corosync before any message contains a snapshot.
+    private readonly CorosyncLink _link = new("ha-takeover", corosync.LocalName, allowPlaintext: true);
+    private readonly Channel<LinkEvent> _events = Channel.CreateBounded<LinkEvent>(MaxEvents);
+    private readonly List<(uint Node, HandoverMessage Message)> _received = [];
+
+    /// <summary>Waits until the command runs on all nodes.</summary>
+    public async Task Join(TimeSpan timeout)
+    {
+        _link.Start(happened => _events.Writer.TryWrite(happened));
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(timeout);
+        var missing = "the other nodes";
+        try
+        {
+            while (missing.Length > 0)
+            {
+                if (await Next(limit.Token) is LinkEvent.MembersChanged changed
+                    && (missing = NamesOf(node => changed.Members.All(one => one.NodeId != node))).Length > 0)
+                {
+                    report($"Waiting until the same command runs on {missing}.");
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw new IOException($"The command was not started on {missing} within {timeout.TotalSeconds:0} s. It must run on all nodes at once.");
+        }
+    }
+
+    public async Task<IReadOnlyList<HandoverMessage>> Exchange(HandoverMessage message)
+    {
+        await Send(HistoryCompression.Compress(
+            JsonSerializer.SerializeToUtf8Bytes(message, TakeoverJson.Default.HandoverMessage)));
+        while (corosync.Nodes.Any(node => !_received.Exists(one => one.Node == node.NodeId)))
+        {
+            switch (await Next(cancel))
+            {
+                case LinkEvent.Delivered delivered:
+                    _received.Add((delivered.Sender.NodeId, JsonSerializer.Deserialize(
+                        HistoryCompression.Decompress(
+                            delivered.Message.ToArray()), TakeoverJson.Default.HandoverMessage)!));
+                    break;
+                case LinkEvent.MembersChanged { Left: { IsEmpty: false } left }:
+                    throw new IOException($"The command on {NamesOf(node => left.Any(one => one.NodeId == node))} has ended, or that node has failed.");
+            }
+        }
+
+        // No node sends its next message before it has received all of these, and corosync keeps that order.
+        var round = _received.OrderBy(one => one.Node).Select(one => one.Message).ToList();
+        _received.Clear();
+        return round;
+    }
+
+    public void Dispose() => _link.Dispose();
+
+    private async Task Send(byte[] bytes)
+    {
+        for (var attempt = 1; _link.Multicast(bytes) is var outcome and not SendOutcome.Sent; attempt++)
+        {
+            if (outcome == SendOutcome.Lost || attempt == MaxSendAttempts)
+            {
+                throw new IOException("corosync did not accept a message for the other nodes. Run 'systemctl status corosync'.");
+            }
+
+            await Task.Delay(s_sendPause, TimeProvider.System, cancel);
+        }
+    }
+
+    private async Task<LinkEvent> Next(CancellationToken limit) => await _events.Reader.ReadAsync(limit) switch
+    {
+        LinkEvent.Lost lost => throw new IOException(lost.Reason),
+        var other => other,
+    };
+
+    private string NamesOf(Func<uint, bool> isChosen) =>
+        string.Join(", ", corosync.Nodes.Where(node => isChosen(node.NodeId)).Select(node => node.Name));
+}

@@ -1,0 +1,179 @@
+using System.Xml.Linq;
+using Ha.Actors.Messaging;
+using Ha.Api;
+using Ha.Api.Records;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Cli;
+using Ha.Cli.Commands.Changes;
+using Ha.Cli.Commands.Config;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
+using Ha.Node.Commands;
+using Ha.Node.Settings;
+using Ha.Policy;
+using Ha.Resources.Agents.Systemd;
+using static Ha.Node.Takeover.HandoverRules;
+
+namespace Ha.Node.Takeover;
+
+/// <summary>HaCluster's part in a handover.</summary>
+internal sealed class OwnManager(
+    Invocation call, NodeSettings settings, CorosyncConfiguration corosync, HostPrograms host)
+    : IClusterManager
+{
+    private const string Unit = UnitDropIn.OwnUnit;
+    private const string Reason = "ha takeover";
+
+    private static readonly string[] s_keptFiles = ["secrets", "takeover", "before-takeover", "lost+found"];
+
+    private long _index;
+
+    public async Task<ManagerState> State() => !await host.IsRunning(Unit) ? ManagerState.Stopped
+        : await TryRead() is { Revision: > 0 } cib ? StateOf(cib.Configuration.Property(MaintenanceOption))
+        : ManagerState.Starting;
+
+    public async Task<bool> IsEnabled() => await host.Property(Unit, "UnitFileState") == "enabled";
+
+    /// <summary>Returns the CIB, or null unless the daemon is a member of a cluster with quorum.</summary>
+    public async Task<Cib?> TryRead()
+    {
+        using var client = new NodeClient(settings.Socket, host.Limit);
+        return await client.ReadCib(host.Cancel) is ({ Active: true }, var cib, _) ? cib : null;
+    }
+
+    public async Task<Snapshot> Freeze()
+    {
+        await Commit(new CibChange.SetProperty(MaintenanceOption, Frozen, Reason));
+        var cib = await ReadWhenIdle();
+        return new Snapshot(
+            Manager.HaCluster, ReturnCib.Of(
+                cib, corosync, settings.OpenSecrets()), PacemakerTools.PlacementOf(cib, isLive: true));
+    }
+
+    public async Task Stop(Snapshot? snapshot)
+    {
+        if (snapshot?.Of == Manager.HaCluster
+            && (await TryRead())?.Revision > CibEdit.VersionOf(XElement.Parse(snapshot.Cib)).Epoch)
+        {
+            throw new IOException("The configuration changed after the snapshot. Make no changes during a handover.");
+        }
+
+        await host.StopFrozen(this, Unit);
+        await host.Systemd("disable", Unit);
+
+        // A PATH that has this directory must lead to Pacemaker's tools again.
+        foreach (var path in AgentTools.Names.Select(name => Path.Combine(settings.ToolDirectory, name))
+            .Append(settings.Socket).Where(Path.Exists))
+        {
+            File.Delete(path);
+        }
+    }
+
+    public Task Prepare(Snapshot snapshot)
+    {
+        HostPrograms.MoveAside(
+            new[] { settings.StateDirectory, Path.GetDirectoryName(
+                CommandRoot.DefaultSocket)!, settings.OperationDirectory }
+                .Where(Directory.Exists).SelectMany(Directory.GetFileSystemEntries)
+                .Where(path =>
+                    !s_keptFiles.Any(kept => Path.GetFileName(path).StartsWith(kept, StringComparison.Ordinal)))
+                .Append(Path.Combine(Path.GetDirectoryName(ClusterFileInput.DefaultPath)!, "conf.d")));
+        var text = TakeoverImport.Of(PacemakerTools.Parse(snapshot.Cib)).Text;
+        HostPrograms.Require(
+            ClusterFileInput.DefaultPath, PrivateFile.WriteKeepingOld(ClusterFileInput.DefaultPath, text, out _));
+        HostPrograms.Require(
+            NodeFile.DefaultPath,
+            SetupSteps.SaveSettings(AgentInspection.SettingsIn(
+                NodeFile.DefaultPath), NodeFile.DefaultPath, settings.Name, isEmbedded: false));
+        OutdatedFile.Record(call, ClusterFileInput.DefaultPath, revision: 1);
+        return Task.CompletedTask;
+    }
+
+    public async Task Start(Snapshot? snapshot, bool isEnabled)
+    {
+        foreach (var path in HostPrograms.DropIns(PacemakerManager.DropIn))
+        {
+            HostPrograms.Require(path, UnitDropIn.Write(
+                settings.RunDirectory, Path.GetFileNameWithoutExtension(Path.GetDirectoryName(path)!)));
+            File.Delete(path);
+        }
+
+        await (isEnabled ? host.Systemd("enable", Unit, "corosync.service") : host.Systemd("daemon-reload"));
+        await host.Systemd("start", Unit);
+        await host.WaitFor("all nodes have joined HaCluster", async () => await TryRead() is { } cib && corosync.Nodes.All(node =>
+            cib.Status.Find(node.Name) is { IsProcessUp: true, Join: "member" } state
+                && FeatureLevels.PublishedBy(state) is not null));
+    }
+
+    // The freeze and the state precede the resources, because agents read the state in their probes.
+    public async Task Load(Snapshot snapshot)
+    {
+        var (import, cib) = (TakeoverImport.Of(PacemakerTools.Parse(snapshot.Cib)), await ReadWhenIdle());
+        foreach (var change in import.State.Where(change => IsMissing(cib, change)))
+        {
+            await Commit(change);
+        }
+
+        if (cib.Revision == 0)
+        {
+            var file = await import.Inspect(settings, checksHost: false, host.Cancel);
+            var configuration = file.Configuration ?? throw new IOException(string.Join('\n', file.Diagnostics));
+            await Commit(new CibChange.SetConfiguration(
+                import.WithState(configuration), import.Text, 0, EditedConfiguration.TakeoverReason));
+        }
+    }
+
+    public async Task<(IReadOnlyList<string> Placement, IReadOnlyList<string> Actions)> Observe()
+    {
+        var cib = CibChanges.Apply(await ReadWhenIdle(), new CibChange.SetProperty(MaintenanceOption, null, "")).Cib;
+        var actions = PolicyEngine.Plan(cib, HostPrograms.Now, withReasons: false).Graph.Actions.Where(action =>
+            action.Kind == ActionKind.Fence
+            || (action is { Kind: ActionKind.Operation, Agent.IsFencing: false }
+                && PacemakerTools.IsDisruptive(action.Task)));
+        return (PacemakerTools.PlacementOf(cib, isLive: true), [.. actions.Select(one => $"{one.Task} {one.ResourceId} on {one.Node}")]);
+    }
+
+    public async Task Resume(bool staysPaused)
+    {
+        var before = await ReadWhenIdle();
+        await Commit(new CibChange.SetProperty(MaintenanceOption, staysPaused ? "true" : null, Reason));
+        if (FailCounts.Of(await ReadWhenIdle()).Except(FailCounts.Of(before))
+            .FirstOrDefault() is ({ } node, var resource, _, _))
+        {
+            throw new IOException($"HaCluster manages the cluster, but {resource} has failed on {node}. Run 'ha why {resource}'.");
+        }
+
+        if (!before.Configuration.Alerts.IsEmpty)
+        {
+            await CommandTree.Run(["alerts", "test"], call.Error, call.Error);
+        }
+    }
+
+    // The overrides of nodes and resources are committed with the configuration.
+    private static bool IsMissing(Cib cib, CibChange change) => change switch
+    {
+        CibChange.SetProperty or CibChange.SetTicket => cib.Revision == 0,
+        CibChange.SetAttribute { IsPermanent: false } set =>
+            cib.Status.Find(set.Node) is { } state && state.Attributes.FindFirst(set.Name) is null,
+        _ => false,
+    };
+
+    private async Task Commit(CibChange change)
+    {
+        using var client = new NodeClient(settings.Socket, host.Limit);
+        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, host.Cancel);
+        _index = sent.Value is { Outcome: "ok" } done
+            ? done.Index : throw new IOException(sent.Error?.Text ?? sent.Value!.Text);
+    }
+
+    private async Task<Cib> ReadWhenIdle()
+    {
+        using var client = new NodeClient(settings.Socket, ApiLimits.MaxLongPoll + host.Limit);
+        var (idle, error) = await ChangeRun.WaitUntilIdle(client, _index, host.Limit, host.Cancel);
+        host.Cancel.ThrowIfCancellationRequested();
+        return idle ?? throw new IOException($"HaCluster did not become idle. {error?.Text}");
+    }
+}

@@ -1,0 +1,76 @@
+using System.Xml.Linq;
+using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.Policy.Scheduling.CrmMon;
+using Ha.Resources.Linux.Processes;
+
+namespace Ha.Node.Takeover;
+
+/// <summary>Calls Pacemaker's own command-line tools, and reads their output.</summary>
+internal sealed class PacemakerTools(HostPrograms host)
+{
+    /// <summary>The directory to which the package ha-pacemaker-tools diverts them.</summary>
+    public const string Originals = "/usr/lib/ha-pacemaker-tools/originals";
+
+    public const string CibFile = "/var/lib/pacemaker/cib/cib.xml";
+    public const string Unit = "pacemaker.service";
+
+    public static bool AreDiverted => File.Exists($"{Originals}/cibadmin");
+
+    public Task<string> Run(string tool, params string[] arguments) => host.Run(PathOf(tool), arguments);
+
+    public Task<ChildResult> Try(string tool, params string[] arguments) => host.Try(PathOf(tool), arguments);
+
+    public Task<string> Query() => Run("cibadmin", "--query");
+
+    /// <summary>Returns the actions that Pacemaker would run for a CIB, and the CIB after them.</summary>
+    public async Task<(IReadOnlyList<string> Actions, Cib After)> Simulate(string cib, params string[] events)
+    {
+        var directory = Directory.CreateTempSubdirectory("ha-takeover");
+        try
+        {
+            var (before, graph, after) = ($"{directory}/before.xml", $"{directory}/graph.xml", $"{directory}/after.xml");
+            HostPrograms.Write(before, cib);
+            await Run("crm_simulate",
+                ["-Q", "-x", before, "--simulate", "--save-graph", graph, "--save-output", after, .. events]);
+            return (ActionsIn(await File.ReadAllTextAsync(graph)), Parse(await File.ReadAllTextAsync(after)));
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Returns the actions of a transition graph that affect a service or a node.</summary>
+    public static IReadOnlyList<string> ActionsIn(string graph) =>
+    [
+        .. from action in XElement.Parse(graph).Elements().Elements("action_set").Elements()
+           let task = action.Attribute("operation")?.Value ?? ""
+           let resource = action.Element("primitive")
+           where action.Name == "rsc_op" ? IsDisruptive(task)
+               && resource?.Attribute("class")?.Value != AgentName.FencingClass
+               : action.Name == "crm_event" && task == "stonith"
+           select $"{task} {resource?.Attribute("id")?.Value} on {action.Attribute("on_node")?.Value}",
+    ];
+
+    public static bool IsDisruptive(string task) =>
+        task is not (OperationName.Monitor or OperationName.Notify or "cancel");
+
+    /// <summary>Returns a line for each active resource. Where a fence device runs does not matter.</summary>
+    public static IReadOnlyList<string> PlacementOf(Cib cib, bool isLive = false) =>
+    [
+        .. new MonitorStatus(cib, HostPrograms.Now, isLive).Active.Where(one => !one.IsFenceDevice)
+            .Select(one => $"{one.Id} {(one.HasFailed ? "failed" : one.IsPromoted ? "promoted" : "running")} on {one.Node}")
+            .Order(StringComparer.Ordinal),
+    ];
+
+    public static Cib Parse(string text, DiagnosticList? diagnostics = null)
+    {
+        diagnostics ??= new DiagnosticList();
+        return CibXmlReader.Read(text, "CIB", diagnostics) is { } cib && !diagnostics.HasErrors ? cib
+            : throw new IOException($"Cannot read Pacemaker's CIB. {string.Join(' ', diagnostics.Items)}");
+    }
+
+    private static string PathOf(string tool) => File.Exists($"{Originals}/{tool}") ? $"{Originals}/{tool}" : $"/usr/sbin/{tool}";
+}

@@ -1,0 +1,47 @@
+using System.Xml.Linq;
+using Ha.Actors.Messaging;
+using Ha.Api.Records;
+using Ha.Cli.CrmTools;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml;
+using Ha.Resources.Secrets;
+
+namespace Ha.Node.Takeover;
+
+/// <summary>Writes the CIB with which Pacemaker takes the cluster back.</summary>
+internal static class ReturnCib
+{
+    public static string Of(Cib cib, CorosyncConfiguration corosync, SecretStore secrets)
+    {
+        var configuration = cib.Configuration with
+        {
+            Nodes = [.. cib.Configuration.Nodes.Select(node =>
+                corosync.Nodes.FirstOrDefault(one => one.Name == node.Name) is { } known ? node with { Id = $"{known.NodeId}" } : node)],
+            Alerts = [.. cib.Configuration.Alerts.Where(alert => !IsBuiltIn(alert))],
+        };
+        var view = RecordRegistry.WithoutRecords(PacemakerView.Of(cib with { Configuration = configuration }));
+        var root = XElement.Parse(CibXmlWriter.Write(view, CibDialect.Pacemaker21));
+        root.Descendants("rsc_defaults").Descendants("nvpair")
+            .Where(pair => pair.Attribute("name")?.Value == "keep-retrying"
+                && BooleanText.IsFalse(pair.Attribute("value")?.Value)).Remove();
+        foreach (var value in root.Elements("configuration").Descendants().Attributes("value"))
+        {
+            var error = secrets.Resolve(ValueMap<string>.Of([new("value", value.Value)]), out var resolved);
+            value.Value = error.Length == 0 ? resolved["value"] : throw new IOException($"Pacemaker needs the secrets as text, but {error}");
+        }
+
+        // The former CIB tells which schema the installed Pacemaker knows. The import has turned its ACLs into roles.
+        if (File.Exists(PacemakerTools.CibFile)
+            && CibEdit.TryRead(File.ReadAllText(PacemakerTools.CibFile), out var old, out _))
+        {
+            root.SetAttributeValue("admin_epoch", CibEdit.VersionOf(old!).Admin + 1);
+            old!.Attributes().Where(one => one.Name.LocalName is "validate-with" or "crm_feature_set").ToList()
+                .ForEach(one => root.SetAttributeValue(one.Name, one.Value));
+            root.Element("configuration")!.Add(old.Elements("configuration").Elements("acls"));
+        }
+
+        return root.ToString();
+    }
+
+    public static bool IsBuiltIn(Alert alert) => alert.Path.StartsWith(Alert.BuiltInPrefix, StringComparison.Ordinal);
+}

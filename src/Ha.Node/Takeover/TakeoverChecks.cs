@@ -1,0 +1,133 @@
+using Ha.Actors.Messaging;
+using Ha.Hocon;
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
+using Ha.Node.Commands.HostChecks;
+using Ha.Policy.Scheduling.CrmMon;
+using static Ha.Node.Takeover.TakeoverFinding;
+
+namespace Ha.Node.Takeover;
+
+/// <summary>Judges a cluster's CIB before a handover. Pure functions.</summary>
+internal static class TakeoverChecks
+{
+    private const string WithDowntime = "migrate with downtime: (1) set stop-all-resources=true and wait; (2) set stonith-enabled=false, and delete that "
+        + "fence device and stonith-watchdog-timeout; (3) with SBD, disable sbd and restart the cluster on all nodes; (4) run 'ha takeover'; "
+        + "(5) set up fencing again; (6) remove stop-all-resources. See \"Migrate with downtime\" in /usr/share/doc/ha/docs/pacemaker.md";
+
+    public static TakeoverFinding Sbd { get; } =
+        Unsupported("The cluster uses SBD, which can reset a host when Pacemaker stops beside active resources", WithDowntime);
+
+    /// <summary>Returns what prevents a handover in either direction.</summary>
+    public static IEnumerable<TakeoverFinding> OfState(Cib cib, CorosyncConfiguration corosync, long now, bool isLive)
+    {
+        var status = new MonitorStatus(cib, now, isLive);
+        var unknown = corosync.Nodes.Select(node => node.Name)
+            .Except(cib.Configuration.Nodes.Select(node => node.Name));
+        return
+        [
+            .. status.UnavailableNodes.Union(unknown).Select(node =>
+                Required($"The node '{node}' is not online", "bring it online, or remove it from the cluster")),
+            .. status.Active.Where(one => one.HasFailed).Select(one =>
+                Required($"{one.Id} has failed on {one.Node}", "repair it, and clean it up")),
+        ];
+    }
+
+    public static IEnumerable<TakeoverFinding> OfPacemaker(Configuration configuration)
+    {
+        foreach (var agent in KnownAgents.Of(configuration).Where(one => one.Status == KnownAgents.Unsupported))
+        {
+            yield return Unsupported($"{agent.Agent}: {agent.Reason}");
+        }
+
+        if (UsesWatchdog(configuration))
+        {
+            yield return Sbd;
+        }
+
+        foreach (var resource in KnownAgents.Primitives(configuration))
+        {
+            if (StorageFencing.IsDevice(resource))
+            {
+                yield return Unsupported($"The fence device {resource.Id} needs unfencing, which restarts the resources", WithDowntime);
+            }
+
+            foreach (var pair in resource.Parameters.EffectiveValues().Where(pair => pair.Value == "lrm://"))
+            {
+                yield return Required(
+                    $"cibsecret holds the parameter {pair.Key} of {resource.Id}", $"run 'cibsecret unstash {resource.Id} {pair.Key}', and use 'ha secret' after the takeover");
+            }
+        }
+    }
+
+    public static IEnumerable<TakeoverFinding> OfImport(TakeoverImport import) =>
+    [
+        .. import.Notes.Select(note => note.Code switch
+        {
+            "HA4112" or "HA4127" or "HA4128" => Unsupported(TextOf(note)),
+            _ => CibImport.IsLoss(note) ? Required(TextOf(note), "correct or remove that in Pacemaker") : Difference(TextOf(note)),
+        }),
+        .. import.StateConstraints.Select(one => Difference(
+            $"The constraint {one.Id} was left by a move, a ban or DRBD. It stays in force until it is cleared, but is not written to cluster.conf")),
+    ];
+
+    /// <summary>Judges the results of <c>ha check</c>. The takeover sets the node's name itself, and the timeouts are
+    /// those that Pacemaker used.</summary>
+    public static IEnumerable<TakeoverFinding> OfFile(IEnumerable<Diagnostic> diagnostics) =>
+        diagnostics.Where(one => one.Code is not ("HA2126" or "HA2197")).Select(one => one switch
+        {
+            { Code: "HA2232" } => Unsupported(TextOf(one)),
+            { Severity: Severity.Error } or { Code: "HA2155" } => Required(TextOf(one), one.Fix),
+            _ when one.Message.Contains(DrbdInspection.Unreachable, StringComparison.Ordinal) =>
+                Required(TextOf(one), one.Fix),
+            _ => Difference(TextOf(one), one.Fix),
+        });
+
+    public static IEnumerable<TakeoverFinding> OfBehavior(Configuration imported)
+    {
+        var unmonitored = KnownAgents.Primitives(imported)
+            .Where(one => one.Operations.Any(op => op.Name == OperationName.Monitor && DefaultMonitors.IsDefault(op)));
+        if (string.Join(", ", unmonitored.Select(one => one.Id)) is { Length: > 0 } names)
+        {
+            yield return Difference($"These resources lack a monitor for a role, and get a default one: {names}");
+        }
+
+        yield return Difference("A resource that keeps failing is restarted after growing pauses, and moves after three quick failures");
+    }
+
+    /// <summary>Returns what Pacemaker could not take back.</summary>
+    public static IEnumerable<TakeoverFinding> OfReturn(Configuration configuration)
+    {
+        foreach (var resource in KnownAgents.Primitives(configuration).Where(one => one.Agent?.Class == "ha"))
+        {
+            yield return Unsupported($"{resource.Id} uses the built-in agent {resource.Agent}, which Pacemaker cannot run", "replace it with an OCF agent");
+        }
+
+        if (UsesWatchdog(configuration) || KnownAgents.Primitives(configuration).Any(StorageFencing.IsDevice))
+        {
+            yield return Unsupported("Watchdog, SBD and SCSI fencing cannot be handed over", "stop the resources, and remove that fencing first");
+        }
+
+        foreach (var witness in Witnesses.Of(configuration))
+        {
+            yield return Unsupported($"{witness} is a witness, on which Pacemaker would run resources", "remove it from the cluster");
+        }
+
+        foreach (var alert in configuration.Alerts.Where(ReturnCib.IsBuiltIn))
+        {
+            yield return Difference($"The alert {alert.Id} is left out, because Pacemaker has no {alert.Path}");
+        }
+
+        foreach (var resource in CheckAttributes.Of(configuration).Keys)
+        {
+            yield return Difference($"Pacemaker does not run the check of {resource}");
+        }
+    }
+
+    private static bool UsesWatchdog(Configuration configuration) =>
+        WatchdogPromise.ConfiguredTimeout(configuration) is not null
+        || KnownAgents.Primitives(configuration).Any(one => one.Agent?.Type is "fence_sbd" or "external/sbd" or "fence_watchdog");
+
+    private static string TextOf(Diagnostic diagnostic) => $"{diagnostic.Code}: {diagnostic.Message}";
+}

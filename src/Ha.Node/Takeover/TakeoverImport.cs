@@ -1,0 +1,36 @@
+using Ha.Hocon;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
+using Ha.Node.Commands;
+using Ha.Node.Settings;
+
+namespace Ha.Node.Takeover;
+
+/// <summary>Pacemaker's CIB as a cluster.conf, and the state that goes with it.</summary>
+internal sealed record TakeoverImport(
+    string Text, IReadOnlyList<Diagnostic> Notes, IReadOnlyList<CibChange> State,
+    IReadOnlyList<Constraint> StateConstraints)
+{
+    public static TakeoverImport Of(Cib cib)
+    {
+        var state = ImportedState.Of(cib);
+        var imported = CibImport.ToClusterFile(state.Configuration);
+        var constraints = imported.Configuration.Constraints.ToLookup(ImportedState.IsState);
+        return new TakeoverImport(
+            ClusterFileWriter.Write(
+                imported.Configuration with { Constraints = [.. constraints[false]] }), imported.Notes,
+            [.. state.Changes.Select(one => one.Change)], [.. constraints[true]]);
+    }
+
+    /// <summary>Reads the file as <c>ha apply</c> would on this host.</summary>
+    public Task<ClusterFile> Inspect(NodeSettings settings, bool checksHost, CancellationToken cancel) =>
+        AgentInspection.Of(
+        ClusterFileReader.ReadText(Text, agents: BuiltInAgents.Catalog.Validation), settings, checksHost, cancel);
+
+    /// <summary>Returns the file's configuration with the runtime overrides and constraints.</summary>
+    public Configuration WithState(Configuration file) => State.Aggregate(
+        Cib.Empty with { Configuration = EditedConfiguration.WithConstraints(file, StateConstraints) },
+        (cib, change) => CibChanges.Apply(cib, change).Cib).Configuration;
+}
