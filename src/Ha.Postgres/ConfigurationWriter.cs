@@ -10,6 +10,12 @@ internal sealed class ConfigurationWriter(PostgresServer server)
 {
     private const string RuleErrorSql = "select error from pg_hba_file_rules where error is not null limit 1";
 
+    private const string LibraryPath = "dynamic_library_path";
+    private const string LocalLibraries = "local_preload_libraries";
+
+    private static readonly string[] s_librarySettings =
+        ["shared_preload_libraries", "session_preload_libraries", LocalLibraries, "archive_library"];
+
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(30);
 
@@ -90,7 +96,30 @@ internal sealed class ConfigurationWriter(PostgresServer server)
             name, ServerConfiguration.WithSettings("", [.. values.Select(one => (one.Key, (string?)one.Value))]));
         var error = await server.Programs.CheckConfiguration(path, cancel);
         server.Account.Impersonate(() => File.Delete(path));
-        return error;
+        return error.Length > 0 ? error : await MissingLibrary(values, cancel);
+    }
+
+    // PostgreSQL accepts any name here, and fails only at the next start or connection.
+    private async Task<string> MissingLibrary(ValueMap<string> values, CancellationToken cancel)
+    {
+        var names = (
+            from setting in s_librarySettings
+            from name in (values.GetValueOrDefault(setting) ?? "").Split(',')
+            let plain = name.Trim(' ', '"', '\'')
+            where plain.Length > 0
+            select setting == LocalLibraries && !plain.Contains('/') ? $"$libdir/plugins/{plain}" : plain).ToList();
+        if (names.Count == 0 || await server.Programs.LibraryDirectory(cancel) is not [_, ..] directory)
+        {
+            return "";
+        }
+
+        var search = values.GetValueOrDefault(LibraryPath) ?? await server.Programs.Setting(LibraryPath, cancel);
+        bool Exists(string name) =>
+            (name.Contains('/') ? [name] : $"{search}:$libdir".Split(':').Select(one => $"{one}/{name}"))
+            .Select(one => Path.Combine(server.Settings.Data, one.Replace("$libdir", directory, StringComparison.Ordinal)))
+            .Any(one => File.Exists(one) || File.Exists($"{one}.so"));
+        return names.Find(name => !Exists(name)) is { } missing
+            ? SafeText.Of($"the library {missing} is not installed on this host") : "";
     }
 
     private async Task<string> WriteRules(CancellationToken cancel)

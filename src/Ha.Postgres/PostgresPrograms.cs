@@ -134,6 +134,14 @@ internal sealed class PostgresPrograms(
         return end.ExitCode == 0 ? "" : SafeText.Of($"PostgreSQL reports: {line.Split(":  ", 2)[^1].Split(" in file ")[0]}");
     }
 
+    /// <summary>Returns the directory that $libdir stands for, or empty if pg_config is not installed.</summary>
+    public async Task<string> LibraryDirectory(CancellationToken cancel)
+    {
+        var end = await account.Run(
+            Path.Combine(dataDirectory.BinDirectory, "pg_config"), ["--pkglibdir"], s_noEnvironment, s_startTimeout, cancel);
+        return end.ExitCode == 0 ? end.Output.Trim() : "";
+    }
+
     /// <summary>Runs <c>archive_command</c> for a file, as the server would. Returns an error, or empty.</summary>
     public async Task<string> Archive(string path)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ha.InformationBase.Records;
 
 namespace Ha.Lab.Tests;
@@ -63,7 +64,9 @@ public sealed class MixedVersionTests : IDisposable
         AwaitSame("events", host => string.Join('\n', lab.Events(host).Split('\n')
             .Where(line => line.Split(' ') is not [_, "WARNING:" or "CRITICAL:" or "RESOLVED:", ..])
             .Where(line => !line.Contains($" set {JsonRecords.Prefix}", StringComparison.Ordinal))));
-        AwaitSame("CIB", host => lab.On(host, "/run/ha/tools/cibadmin", "-Q") is (0, var xml) ? xml : "");
+        AwaitSame("CIB", host =>
+            lab.On(host, "curl", "-fsm", "10", "--unix-socket", "/run/ha/api.sock", "http://ha/v1/cib") is (0, var json)
+                ? $"{JsonNode.Parse(json)!["cib"]}" : "");
     }
 
     [Theory, WithReleasedBuild(2, Engine.Embedded), WithReleasedBuild(3, Engine.Embedded)]

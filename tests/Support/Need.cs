@@ -51,6 +51,9 @@ internal enum Need
     GuestHosts,
     ProductionHosts,
 
+    /// <summary>The root folders of Debian 12 and 13 hosts with Pacemaker, pcs, crmsh and PAF.</summary>
+    SwitchingHosts,
+
     /// <summary>QEMU, and Debian hosts with their own kernel.</summary>
     KernelHosts,
 

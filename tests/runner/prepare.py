@@ -16,7 +16,7 @@ DEBIAN_PACKAGES = {
     "gate": f"{LAB} {DATABASES} chromium keepalived libpcap0.8",
     "full/model": "spin gcc libc6-dev",
     "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
-    "full/lab": LAB,
+    "full/lab": f"{LAB} curl",
     "full/matrix": LAB,
     "full/pacemaker": f"{LAB} {PACEMAKER}",
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
@@ -46,6 +46,9 @@ def install(stage: Stage, tier: str) -> None:
     if tier == "full/manual":
         stage.check("deploy/lab/manual", "root")
         stage.check("deploy/lab/manual", "guest-root")
+    if tier == "full/pacemaker":
+        stage.check("deploy/lab/manual", "switching-root")
+        stage.check("deploy/lab/manual", "switching-12-root")
     if tier in STORAGE_TIERS:
         stage.check("deploy/lab/kernels", "root")
     if tier == "full/databases":
@@ -74,4 +77,6 @@ def package(stage: Stage, prebuilt: Path | None) -> None:
     built = next(ARTIFACTS.glob("ha_*.deb"), None)
     if built is None:
         raise StageError("deploy/package did not create artifacts/ha_*.deb.")
+    if prebuilt:
+        stage.check("deploy/pacemaker-tools/build", built.name.split("_")[1])
     stage.check("dpkg-deb", "--extract", built, UNPACKED_PACKAGE)

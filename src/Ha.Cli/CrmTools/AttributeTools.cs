@@ -307,20 +307,23 @@ internal static class AttributeTools
             : new ToolOutcome.Fail(ExitCode.NoSuchObject, $"The default {name} is not set.");
     }
 
-    /// <summary>True if the configuration has the name, so that deleting it needs a new revision.</summary>
-    public static bool IsConfigured(ValueList<AttributeSet> sets, string name) => sets
-        .Where(set => !set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).FindFirst(name) is not null;
+    /// <summary>True if a value comes from the configuration, so that deleting it needs a new revision. Deleting an
+    /// override brings the configured value back.</summary>
+    public static bool IsConfigured(ValueList<AttributeSet> sets, string name) => sets.FindFirst(name) is not null
+        && sets.Where(set => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)).FindFirst(name) is null;
 
     private static ToolOutcome? DeleteConfigured(ToolOptions options, ToolContext context, string node, string name)
     {
-        var known = context.Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node);
-        var (kind, sets, key) = options.Has("utilization")
-            && name.StartsWith(CibChange.CapacityPrefix, StringComparison.Ordinal)
-            ? ("utilization", known?.Utilization, name[CibChange.CapacityPrefix.Length..])
-            : ("instance_attributes", known?.Attributes, name);
-        return !IsConfigured(sets ?? [], key) ? null : CibUpdate.SetValue(
-            context, cib => CibEdit.Section(cib, "nodes")!.Elements()
-                .First(one => CibEdit.IdOf(one) == known!.Id), kind, key, null);
+        if (context.Cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node) is not { } known)
+        {
+            return null;
+        }
+
+        var (kind, sets, key) = options.Has("utilization") && known.Attributes.FindFirst(name) is null
+            ? ("utilization", known.Utilization, options["name"] ?? options["attr-name"] ?? name)
+            : ("instance_attributes", known.Attributes, name);
+        return !IsConfigured(sets, key) ? null : CibUpdate.SetValue(
+            context, cib => cib.Descendants("node").First(one => CibEdit.IdOf(one) == known.Id), kind, key, null);
     }
 
     // Returns the change that sets a node attribute. If the value is unchanged, nothing is written to the replicated

@@ -115,7 +115,8 @@ internal static class ResourceTool
             ? ("utilization", resource.Utilization, CibChange.CapacityPrefix + name)
             : options.Has("meta") ? ("meta_attributes", resource.Meta, name)
             : ("instance_attributes", resource.Parameters, null);
-        if (overrideName is null || (value is null && AttributeTools.IsConfigured(sets, name)))
+        var isMeasured = kind == "utilization" && resource.Meta.FindFirst(overrideName!) is not null;
+        if (overrideName is null || (value is null && !isMeasured && AttributeTools.IsConfigured(sets, name)))
         {
             return CibUpdate.SetValue(context, cib => ElementOf(cib, resource), kind, name, value);
         }

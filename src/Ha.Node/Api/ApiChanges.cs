@@ -267,8 +267,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     // Adds to a new configuration the constraints that were created with cibadmin, so that applying a file does not
     // delete them. They are read from the current revision, so the change is made conditional on that revision.
     private CibChange WithCibadminEdits(CibChange change) =>
-        change is CibChange.SetConfiguration { Reason: not (EditedConfiguration.Source or EditedConfiguration.TakeoverReason) } set
-        && node.View.IsActive
+        change is CibChange.SetConfiguration set && node.View.IsActive
+        && set.Reason is not (EditedConfiguration.Source or EditedConfiguration.TakeoverReason)
         && (EditedConfiguration.UsesCibadmin(node.View.Cib.Configuration)
             || set.Configuration.Constraints.Any(one => one.Origin.File == EditedConfiguration.Source))
             ? set with

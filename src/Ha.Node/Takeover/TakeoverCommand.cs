@@ -103,7 +103,8 @@ internal sealed class TakeoverCommand(
             call.Print(new TakeoverReply(wanted, text), TakeoverJson.Default.TakeoverReply, one => one.Text + "\n");
             return code;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException or JsonException)
+        catch (Exception e)
+            when (e is IOException or UnauthorizedAccessException or OperationCanceledException or JsonException)
         {
             return call.Fail(ExitCode.Failed, (e is OperationCanceledException ? "The command was interrupted." : e.Message)
                 + (record is null or { Phase: HandoverPhase.Done } ? "\nThis node changed nothing."

@@ -59,6 +59,9 @@ public sealed class PostgresProductionTests
         await farm.Reports("n1", "PostgreSQL rejects a rule");
         Assert.Equal("0", await farm.Ask("n1", "select count(error) from pg_hba_file_rules"));
 
+        farm.SetParameter("settings", "shared_preload_libraries = 'plpgsql, pg_stat_statement'");
+        await farm.Reports("n1", "the library pg_stat_statement is not installed");
+
         farm.SetParameter("settings", "work_mem = 7MB # for reports");
         farm.SetParameter("hba", "host shop all 127.0.0.0/8 reject");
         await farm.Healthy("n1", "n2");

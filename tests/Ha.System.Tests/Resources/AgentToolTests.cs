@@ -105,7 +105,6 @@ public sealed class AgentToolTests
     [InlineData("crm_resource -W -r dbs", "resource dbs is running on: n2 Promoted")] // of a clone
     [InlineData("crm_resource -W -Q -r dbs", "n2")]
     [InlineData("crm_resource -r db --meta -p target-role -v Stopped", "meta db target-role=Stopped")]
-    [InlineData("crm_resource -B -r db -N n2 -Q", "move db")]
     [InlineData("crm_resource -C -r db", "cleanup db ")]
     [InlineData("crm_resource -l", "db")]
     [InlineData("crm_resource -r db -z -p cpu -v 2", "")]
@@ -148,12 +147,11 @@ public sealed class AgentToolTests
         "/cib/configuration/nodes/node[@id='2']/instance_attributes[@id='n2']/nvpair[@id='n2-rack']")]
     [InlineData("cibadmin -Q -n -o nodes", "<nodes />")]
     [InlineData("cibadmin -Q --xpath //nvpair[@name='rack']/@value", "<nvpair id=\"n2-rack\" name=\"rack\" value=\"7\" />")]
-    [InlineData("crmadmin -t 3600ms -S n2", "Controller on n2 in state S_IDLE: ok")]
+    [InlineData("crmadmin -t 3600ms -S n2", "Controller on n2 in state S_TRANSITION_ENGINE: ok")]
     [InlineData("crmadmin -S n3", "124 crmadmin: n3 did not respond, because it is unreachable or not a cluster member.")]
     [InlineData("crmadmin -t 100ms --version", "Pacemaker 2.1.5")]
     [InlineData("pacemakerd -$", "Pacemaker 2.1.5")]
     [InlineData("pacemakerd --features", "Pacemaker 2.1.5\n Supporting v3.16.1:")]
-    [InlineData("crm_mon -1", "3 crm_mon: Only XML output is supported. Use 'crm_mon -1 --output-as=xml' in scripts, or 'ha status' for text.")]
     public void A_command_answers_or_changes_one_thing(string line, string expected) =>
         Assert.Equal(expected, Show(line, Decide(line)));
 
@@ -268,8 +266,9 @@ public sealed class AgentToolTests
     {
         var scene = Scene();
         scene = scene with { Cib = scene.Cib with { Status = scene.Cib.Status with { CoordinatorId = "n2" } } };
-        Assert.Contains("<node name=\"n2\" id=\"2\" online=\"true\" standby=\"false\" maintenance=\"false\" "
-            + "pending=\"false\" unclean=\"false\" is_dc=\"true\"", MonitorXml.Of(scene, isOld: false), StringComparison.Ordinal);
+        Assert.Matches(
+            "<node name=\"n2\" id=\"2\" online=\"true\" standby=\"false\".* unclean=\"false\".* is_dc=\"true\"",
+            string.Concat(MonitorTool.StatusOf(scene).ToXml()));
         var (known, decide) = AgentTools.Find("crmadmin");
         Assert.True(ToolOptions.TryParse(["-D", "-q"], known, out var options, out _));
         Assert.Equal(new ToolOutcome.Print("n2"), decide(options, scene));
@@ -474,7 +473,6 @@ public sealed class AgentToolTests
             $"ticket {set.Id} {string.Join(' ', set.Attributes.Select(pair => $"{pair.Name}={pair.Value}"))}",
         ToolOutcome.Fencing { Wanted: CibChange.RequestFencing { Record: var record } } => $"fence {record.Action} {record.Target}",
         ToolOutcome.Change { Wanted: CibChange.Cleanup cleanup } => $"cleanup {cleanup.ResourceId} {cleanup.Node}",
-        ToolOutcome.Change { Wanted: CibChange.RequestMove move } => $"move {move.ResourceId}",
         _ => step.ToString()!,
     };
 

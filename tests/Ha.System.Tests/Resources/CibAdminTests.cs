@@ -138,7 +138,9 @@ public sealed class CibAdminTests
         Assert.Equal(
             [new LocationBan("by-handler", "ms", "n2", true)], LocationFacts.Bans(next, 0).AsEnumerable());
         Assert.Equal(["+ constraints.location.by-handler"], Shown(cib, next));
-        Assert.Contains("<ban id=\"by-handler\" resource=\"ms\" node=\"n2\"", MonitorXml.Of(Live(next), isOld: true), StringComparison.Ordinal);
+        Assert.Contains(
+            "<ban id=\"by-handler\" resource=\"ms\" node=\"n2\"", string.Concat(MonitorTool.StatusOf(Live(next)).ToXml()), StringComparison.Ordinal);
+        Assert.Contains("role=\"Master\"", CibUpdate.TextOf(Live(next) with { IsFromDrbd = true }), StringComparison.Ordinal);
 
         // A cluster file that does not know of it leaves it there; one that no longer has the resource does not.
         var again = EditedConfiguration.WithCibadminConstraints(next.Configuration, cib.Configuration);
@@ -155,13 +157,13 @@ public sealed class CibAdminTests
     [InlineData("-C|-o|resources|-X|<primitive id='b' class='systemd' type='cron'/>", "+ resources.b")]
     [InlineData("-C|-o|constraints|-X|<rsc_order id='o' first='ms' then='a'/>", "+ constraints.order.o")]
     [InlineData("-M|-X|<nvpair id='a-params-x' value='2'/>", "~ resources.a.params.x")]
-    [InlineData("-M|-o|crm_config|-X|<nvpair id='cluster-options-fencing-enabled' value='true'/>",
+    [InlineData("-M|-o|crm_config|-X|<nvpair id='cib-bootstrap-options-stonith-enabled' value='true'/>",
         "~ cluster.properties.fencing-enabled")]
     [InlineData("-D|-X|<rsc_location id='a-2'/>", "- constraints.location.a")] // the resource has its name
     [InlineData("-M|-X|<cib admin_epoch='5'/>", "")]
     [InlineData("-D|-o|nodes|-X|<node id='2'/>", "107")]
     [InlineData("-C|-o|resources|-X|<primitive id='b' class='nonsense' type='cron'/>", "78")]
-    [InlineData("-M|-X|<nvpair id='live-a-target-role' value='Started'/>", "107")]
+    [InlineData("-M|-X|<nvpair id='a-meta-target-role' value='Started'/>", "+ resources.a.meta")]
     public void A_cluster_is_changed_where_the_fragment_says(string line, string expected)
     {
         var cib = CibChanges.Apply(Cluster(), new CibChange.SetMeta("a", "target-role", "Stopped", "")).Cib;
@@ -169,7 +171,8 @@ public sealed class CibAdminTests
         Assert.Equal(expected, step switch
         {
             ToolOutcome.Fail fail => $"{fail.ExitCode}",
-            ToolOutcome.Change change => string.Join('\n', Shown(cib, CibChanges.Apply(cib, change.Wanted).Cib)),
+            ToolOutcome.Change change => string.Join('\n',
+                Shown(cib, change.All.Aggregate(cib, (state, one) => CibChanges.Apply(state, one).Cib))),
             _ => "",
         });
     }

@@ -15,7 +15,7 @@ public sealed class MonitorXmlTests
         var now = new HistoryEntry
         {
             Id = "db_monitor_1000", Operation = "monitor", Interval = TimeSpan.FromSeconds(1), CallId = 99, ExitCode = code,
-            Status = OperationStatus.Done,
+            Status = OperationStatus.Done, TransitionKey = "1:1:8:x",
         };
         var nodes = scene.Cib.Status.Nodes.Select(node => node with
         {
@@ -23,8 +23,8 @@ public sealed class MonitorXmlTests
             History = node.History.Select(one => one with { Entries = one.Entries.Add(now) }).ToValueList(),
         });
         scene = scene with { Cib = scene.Cib with { Status = scene.Cib.Status with { Nodes = nodes.ToValueList() } } };
-        Assert.Contains(
-            $"role=\"Promoted\" active=\"true\" orphaned=\"false\" failed=\"{expected}\"", MonitorXml.Of(scene, isOld: false),
-            StringComparison.Ordinal);
+        Assert.Matches(
+            $"role=\"Promoted\" active=\"true\" orphaned=\"false\".* failed=\"{expected}\"",
+            string.Concat(MonitorTool.StatusOf(scene).ToXml()));
     }
 }

@@ -44,6 +44,7 @@ public sealed class ConditionTests
         ["node-down/n3"] = Commands("lose n3; settle", "join n3; settle"),
         ["node-drained/n3"] = Commands("attribute n3 standby on", "attribute n3 standby -"),
         ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
+        ["pacemaker-running/n3"] = Attribute(NodeConditions.PacemakerAttribute, "true"),
         ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
         ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),

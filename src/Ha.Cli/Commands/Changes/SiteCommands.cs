@@ -32,10 +32,16 @@ internal static class SiteCommands
                 (CommandRoot.InvocationOf(parsed), parsed.GetRequiredValue(name), parsed.GetValue(loss));
             bool IsDecided(DatabaseView one) =>
                 Obstacle(one, isPromotion) is not null || Refusal(one, isPromotion, isForced) is null;
+            call.Note($"Checking the other site, for up to {s_settleTime.TotalSeconds:0} s.");
             var (database, code) = await Await(parsed, id, s_settleTime, IsDecided, cancel);
             if (database is null || Refusal(database, isPromotion, isForced) is not null)
             {
                 return database is null ? code : call.Fail(ExitCode.Refused, Refusal(database, isPromotion, isForced)!);
+            }
+
+            if (!isPromotion)
+            {
+                call.Note("A demotion ends all writes at this site. Replication slots do not follow to the other site, and can be dropped here.");
             }
 
             var role = !isPromotion ? SiteRules.Standby
