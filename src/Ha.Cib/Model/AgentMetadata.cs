@@ -9,6 +9,9 @@ public sealed record AgentMetadata
     /// <summary>A short description of what the agent manages; empty if there is none.</summary>
     public string ShortDescription { get; init; } = "";
 
+    /// <summary>The version of the OCF standard that the agent declares; null if it declares no valid one.</summary>
+    public Version? OcfVersion { get; init; }
+
     /// <summary>The parameters that the agent accepts.</summary>
     public ValueList<AgentParameter> Parameters { get; init; }
 

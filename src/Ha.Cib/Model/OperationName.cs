@@ -30,4 +30,7 @@ public static class OperationName
 
     /// <summary>Applies changed parameters without a restart.</summary>
     public const string ReloadAgent = "reload-agent";
+
+    /// <summary>What an OCF 1.0 agent runs in place of <see cref="ReloadAgent"/>.</summary>
+    public const string Reload = "reload";
 }

@@ -51,7 +51,7 @@ public sealed class HostAgents(
 
     private Task<AgentResult> RunWith(AgentRequest request, CancellationToken cancel) => request.Agent.Class switch
     {
-        "ocf" when Reloads is not null => Reloads.AddTo(request, ocf.Run(request, cancel)),
+        "ocf" when Reloads is not null => Reloads.Run(ocf, request, cancel),
         "ocf" => ocf.Run(request, cancel),
         "ha" => builtIn.Run(request, cancel),
         "stonith" => fencing.Run(request, cancel),

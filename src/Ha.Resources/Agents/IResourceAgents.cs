@@ -60,7 +60,7 @@ public sealed record AgentResult(OperationStatus Status, int ExitCode, string Ex
     /// <summary>True if the agent could not be executed because it is not installed.</summary>
     public bool IsAgentMissing { get; init; }
 
-    /// <summary>If the agent supports reload-agent, the parameters that it cannot reload; otherwise null. It is set
+    /// <summary>If the agent supports a reload, the parameters that it cannot reload; otherwise null. It is set
     /// only when a non-recurring action leaves the resource running.</summary>
     public ValueList<string>? RestartParameters { get; init; }
 

@@ -59,10 +59,9 @@ public static class AgentMetadataXml
                 continue;
             }
 
-            if (reader.NodeType is XmlNodeType.Text or XmlNodeType.CDATA
-                && parents.TryPeek(out var element) && element == "shortdesc")
+            if (reader.NodeType is XmlNodeType.Text or XmlNodeType.CDATA && parents.TryPeek(out var element))
             {
-                draft.Describe(parents.ElementAtOrDefault(1), reader.Value.Trim());
+                draft.TakeText(element, parents.ElementAtOrDefault(1), reader.Value.Trim());
             }
 
             if (reader.NodeType != XmlNodeType.Element)
@@ -102,12 +101,25 @@ public static class AgentMetadataXml
         private readonly List<AgentAction> _actions = [];
         private readonly Dictionary<string, string> _replacedBy = new(StringComparer.Ordinal);
         private string _description = "";
+        private Version? _ocfVersion;
         private int _words;
 
         public int Count => _parameters.Count + _actions.Count + _words;
 
+        public void TakeText(string element, string? owner, string text)
+        {
+            if (element == "shortdesc")
+            {
+                Describe(owner, text);
+            }
+            else if (element == "version" && owner == Root && Version.TryParse(text, out var version))
+            {
+                _ocfVersion = version;
+            }
+        }
+
         // Of descriptions in several languages, the first is kept.
-        public void Describe(string? owner, string text)
+        private void Describe(string? owner, string text)
         {
             if (owner == Root && _description.Length == 0)
             {
@@ -162,6 +174,7 @@ public static class AgentMetadataXml
         {
             Agent = agent,
             ShortDescription = _description,
+            OcfVersion = _ocfVersion,
             Parameters = _parameters
                 .DistinctBy(parameter => parameter.Name, StringComparer.Ordinal)
                 .Select(parameter => parameter with

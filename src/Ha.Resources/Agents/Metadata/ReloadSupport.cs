@@ -3,7 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Metadata;
 
-/// <summary>Determines from an OCF agent's metadata which parameter changes need a restart.</summary>
+/// <summary>Determines from an OCF agent's metadata which parameter changes need a restart, and which action applies
+/// the others.</summary>
 /// <remarks>The metadata is fetched once for each version of the agent's file, beside the first operation. That is
 /// normally a probe, so a failover does not wait for it.</remarks>
 /// <param name="ocfRoot">The OCF root directory, such as /usr/lib/ocf.</param>
@@ -11,14 +12,20 @@ public sealed class ReloadSupport(string ocfRoot)
 {
     // How long a result waits for the metadata. Without it, every later parameter change restarts the resource.
     private static readonly TimeSpan s_waitLimit = TimeSpan.FromSeconds(2);
+    private static readonly Version s_reloadAgentSince = new(1, 1);
 
     private readonly AgentDescriptions _descriptions = new(ocfRoot, "", "", "");
-    private readonly ConcurrentDictionary<AgentName, (DateTime Version, Task<ValueList<string>?> Names)> _known = new();
+    private readonly ConcurrentDictionary<AgentName, (DateTime Version, Task<AgentMetadata?> Metadata)> _known = new();
 
-    /// <summary>Returns the parameters that need a restart; null if the agent has no reload-agent action.</summary>
+    /// <summary>Returns the parameters that need a restart; null if the agent cannot reload.</summary>
     public static ValueList<string>? RestartParametersOf(AgentMetadata metadata)
     {
-        if (!metadata.Actions.Any(action => action.Name == OperationName.ReloadAgent))
+        if (UsesLegacyReload(metadata))
+        {
+            return metadata.Parameters.Where(one => one.IsUnique).Select(one => one.Name).ToValueList();
+        }
+
+        if (!Advertises(metadata, OperationName.ReloadAgent))
         {
             return null;
         }
@@ -32,16 +39,20 @@ public sealed class ReloadSupport(string ocfRoot)
         && request.Action is not (OperationName.Stop or OperationName.Notify or OperationName.MigrateTo)
         && exitCode is OcfExit.Ok or OcfExit.RunningPromoted;
 
-    /// <summary>Waits for an operation, and adds <see cref="AgentResult.RestartParameters"/> to its result.</summary>
-    public async Task<AgentResult> AddTo(AgentRequest request, Task<AgentResult> operation)
+    /// <summary>Runs an operation, and adds <see cref="AgentResult.RestartParameters"/> to its result.</summary>
+    /// <remarks>Plans and the history call every reload reload-agent, so nodes of earlier releases understand them.
+    /// Only the call of an OCF 1.0 agent uses the other name.</remarks>
+    public async Task<AgentResult> Run(IResourceAgents ocf, AgentRequest request, CancellationToken cancel)
     {
         if (request.Agent.Class != "ocf" || !LeavesRunning(request, OcfExit.Ok))
         {
-            return await operation;
+            return await ocf.Run(request, cancel);
         }
 
-        var names = NamesOf(request.Agent);
-        var result = await operation;
+        var fetch = MetadataOf(request.Agent);
+        var isLegacy = request.Action == OperationName.ReloadAgent && await fetch is { } known
+            && UsesLegacyReload(known);
+        var result = await ocf.Run(isLegacy ? request with { Action = OperationName.Reload } : request, cancel);
         if (result.Status != OperationStatus.Done || !LeavesRunning(request, result.ExitCode))
         {
             return result;
@@ -49,7 +60,8 @@ public sealed class ReloadSupport(string ocfRoot)
 
         try
         {
-            return result with { RestartParameters = await names.WaitAsync(s_waitLimit, TimeProvider.System) };
+            return await fetch.WaitAsync(s_waitLimit, TimeProvider.System, CancellationToken.None) is { } metadata
+                ? result with { RestartParameters = RestartParametersOf(metadata) } : result;
         }
         catch (TimeoutException)
         {
@@ -57,12 +69,20 @@ public sealed class ReloadSupport(string ocfRoot)
         }
     }
 
-    private Task<ValueList<string>?> NamesOf(AgentName agent)
+    // Since OCF 1.1, reload rereads the service's own configuration, and does not apply parameters.
+    private static bool UsesLegacyReload(AgentMetadata metadata) =>
+        (metadata.OcfVersion is null || metadata.OcfVersion < s_reloadAgentSince)
+        && Advertises(metadata, OperationName.Reload) && !Advertises(metadata, OperationName.ReloadAgent);
+
+    private static bool Advertises(AgentMetadata metadata, string action) =>
+        metadata.Actions.Any(one => one.Name == action);
+
+    private Task<AgentMetadata?> MetadataOf(AgentName agent)
     {
         var (path, error, _) = AgentPaths.Find(Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type);
         if (error.Length > 0)
         {
-            return Task.FromResult<ValueList<string>?>(null);
+            return Task.FromResult<AgentMetadata?>(null);
         }
 
         var version = File.GetLastWriteTimeUtc(path);
@@ -71,10 +91,10 @@ public sealed class ReloadSupport(string ocfRoot)
             _known[agent] = known = (version, Fetch(agent));
         }
 
-        return known.Names;
+        return known.Metadata;
     }
 
-    private async Task<ValueList<string>?> Fetch(AgentName agent) =>
+    private async Task<AgentMetadata?> Fetch(AgentName agent) =>
         await _descriptions.Describe(agent, AgentDescriptions.DefaultTimeout, CancellationToken.None)
-            is AgentDescription.Known known ? RestartParametersOf(known.Metadata) : null;
+            is AgentDescription.Known known ? known.Metadata : null;
 }
