@@ -15,6 +15,10 @@ internal static class LiveInput
     /// is the least; a node's <see cref="DaemonGraceReport"/> can ask for more.</summary>
     public const int DaemonGraceSeconds = DaemonGraceReport.DefaultSeconds;
 
+    /// <summary>The CIB attribute that makes the graph promote an instance again after an ordering constraint has
+    /// restarted it. It is part of the input, so that simulations of a running cluster show the promotion.</summary>
+    public const string PromoteAfterRestart = "promote-after-restart";
+
     private const string Shutdown = "shutdown";
     private const string StartupProbes = "enable-startup-probes";
     private const string FailureRecord = "_last_failure_0";
@@ -51,9 +55,9 @@ internal static class LiveInput
                 Constraints = ConstraintsOf(cib),
                 Properties = cib.Configuration.Properties.AddRange(overrides),
             },
-            // A coordinator exists only after the cluster has had quorum. This attribute records that fact, which
+            // A coordinator exists only after the cluster has had quorum. no-quorum-panic records that fact, which
             // no-quorum-policy=fence requires before it fences nodes.
-            ImportedAttributes = cib.ImportedAttributes.SetItem("no-quorum-panic", "1"),
+            ImportedAttributes = cib.ImportedAttributes.SetItem("no-quorum-panic", "1").SetItem(PromoteAfterRestart, "1"),
             Status = cib.Status with
             {
                 Nodes = nodes.ToValueList(),

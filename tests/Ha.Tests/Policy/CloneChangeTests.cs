@@ -25,6 +25,23 @@ public sealed class CloneChangeTests
 
     private readonly PolicyWorld _world = new(0);
 
+    [Fact]
+    public void An_instance_that_an_ordering_restarts_is_promoted_before_its_monitor_runs()
+    {
+        const string Promotable = """
+            clones.xc.meta.promotable = true
+            resources.x.op.monitor { interval = 9s, role = Promoted }
+            resources.disk.agent = "ocf:lab:disk"
+            constraints.order.storage { first = disk, then = xc }
+            constraints.location.primary { rsc = xc, node = n1, role = Promoted, score = 100 }
+
+            """;
+        Start(Promotable);
+        Assert.Equal(
+            ["demote x n1", "stop x n1", "start x n1", "promote x n1", "monitor x n1"],
+            Change(Promotable + "resources.disk.params.size = 2").Where(line => line.Split(' ') is [_, "x", "n1", ..]));
+    }
+
     [Theory]
     [InlineData(Unique, "")]
     [InlineData("", Unique)]

@@ -1,3 +1,4 @@
+using Ha.Policy.Live;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Actions;
@@ -18,8 +19,13 @@ internal static class PrimitiveConstraints
         {
             InternalConstraints.Order(
                 run, resource, Tasks.Demote, resource, Tasks.Stop, OrderKind.PromotedThenImpliesFirst);
+
+            // If an ordering restarts a promoted instance, Pacemaker's graph has no promotion. It still starts the
+            // monitor for the promoted role, which would fail.
+            var implies = run.Cib.ImportedAttributes.ContainsKey(LiveInput.PromoteAfterRestart)
+                ? OrderKind.FirstImpliesThen : OrderKind.None;
             InternalConstraints.Order(
-                run, resource, Tasks.Start, resource, Tasks.Promote, OrderKind.UnrunnableFirstBlocks);
+                run, resource, Tasks.Start, resource, Tasks.Promote, OrderKind.UnrunnableFirstBlocks | implies);
         }
 
         // A new probe on a node cancels a scheduled deletion of the resource's history there.
