@@ -26,22 +26,40 @@ internal static class HeldStarts
             .ThenBy(streak => streak.ResourceId, StringComparer.Ordinal)
             .DistinctBy(streak => streak.ResourceId);
         var kept = new HashSet<PolicyResource>();
-        foreach (var streak in latest.Where(one => IsWaiting(one, run.Now)))
+        foreach (var streak in latest.Where(one => IsRecent(one, run.Now)))
         {
             if (run.FindNode(streak.Node) is not { } node)
             {
                 continue;
             }
 
-            foreach (var failed in run.All().Where(one => IsStopped(one) && one.HistoryId == streak.ResourceId))
+            foreach (var failed in run.All().Where(one => one.HistoryId == streak.ResourceId))
             {
-                Keep(run, failed, node, kept);
+                if (IsStopped(failed) && !streak.IsRetried)
+                {
+                    Keep(run, failed, node, kept);
+                }
+                else if (failed is { IsManaged: true, HasFailed: false, Stickiness: 0 } && failed.CurrentNode == node
+                    && failed.Allowed.Has(node.Index))
+                {
+                    KeepRestarted(run, failed, node, streak.RetryAt + GraceSeconds);
+                }
             }
         }
     }
 
-    private static bool IsWaiting(FailureStreak streak, long now) =>
-        streak is { Count: > 1, IsRetried: false } && now < streak.RetryAt + GraceSeconds;
+    // A resource without stickiness keeps the point that it had while it was stopped. Otherwise it could be stopped to
+    // move to a node with fewer resources, regain the point, and start on the same node, again and again.
+    private static void KeepRestarted(PolicyRun run, PolicyResource resource, PolicyNode node, long until)
+    {
+        Locations.ApplyNow(
+            run, resource, node, 1, Cause.Stickiness, $"{resource.HistoryId} has just been restarted on that node",
+            SettingOrigins.OfMeta(run, resource, "resource-stickiness"));
+        run.Recheck(until, "end of the preference for the node of a delayed restart");
+    }
+
+    private static bool IsRecent(FailureStreak streak, long now) =>
+        streak.Count > 1 && now < streak.RetryAt + GraceSeconds;
 
     private static bool IsStopped(PolicyResource resource) =>
         resource is { IsPrimitive: true, IsManaged: true, ActiveOn.Count: 0 };
