@@ -4,6 +4,7 @@ using Ha.Policy.Scheduling;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
+using Ha.Policy.Scheduling.Placement;
 using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy;
@@ -24,10 +25,13 @@ public static class PolicyEngine
     /// <param name="now">Unix time in seconds, used for example to expire failures.</param>
     /// <param name="withReasons">True to include nodes and resources with their score contributions and causes. If
     /// false, the plan has only the graph, plus the resources if a move is in progress.</param>
-    public static Plan Plan(Cib cib, long now, bool withReasons = true)
+    /// <param name="keptOrder">The <see cref="TransitionGraph.AssignmentOrder"/> of an aborted transition whose work
+    /// this plan continues; otherwise empty.</param>
+    public static Plan Plan(Cib cib, long now, bool withReasons = true, ValueList<string> keptOrder = default)
     {
         var streaks = FailureStreaks.Of(cib);
-        PolicyRun Schedule(Cib input) => Scheduler.Run(input, now, withReasons: withReasons, isLive: true);
+        PolicyRun Schedule(Cib input) =>
+            Scheduler.Run(input, now, withReasons: withReasons, isLive: true, keptOrder: keptOrder);
         PolicyRun AvoidFlapping(Cib input) => FlappingMoves.Schedule(input, streaks, now, Schedule);
         PolicyRun AvoidUnready(Cib input) => ReadinessPlacement.Schedule(cib, input, AvoidFlapping);
         var run = BannedRetries.Schedule(cib, LiveInput.Of(cib, now), streaks, now, AvoidUnready);
@@ -35,7 +39,7 @@ public static class PolicyEngine
         var graph = LiveGraph.Of(run, cib.Status, run.Nodes.Count == 0 ? [] : GraphSelection.Select(run), holds);
         return new Plan
         {
-            Graph = graph with { RecheckAt = RecheckAt(run, cib, now) },
+            Graph = graph with { RecheckAt = RecheckAt(run, cib, now), AssignmentOrder = PlacementOrder.Of(run) },
             Nodes = withReasons ? LiveNodes.Of(run) : [],
             Resources = withReasons || !cib.Status.Moves.IsEmpty
                 ? LiveResources.Of(run, holds, withReasons ? SchedulerReport.Read(run, holds.Of) : null) : [],

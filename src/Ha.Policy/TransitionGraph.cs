@@ -108,6 +108,10 @@ public sealed record TransitionGraph
     /// <summary>The actions. An action's ID is its index in this list.</summary>
     public ValueList<GraphAction> Actions { get; init; }
 
+    /// <summary>The IDs of the top-level resources, in the order in which the scheduler assigned them. It is empty with
+    /// the default placement-strategy, whose order does not depend on which resources are running.</summary>
+    public ValueList<string> AssignmentOrder { get; init; }
+
     /// <summary>The maximum number of concurrent actions in the cluster; 0 for no limit.</summary>
     public int BatchLimit { get; init; }
 

@@ -73,8 +73,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
     private long? _recheckAt;
     private TimeSpan _nextPlanAt;
     private bool _isThrottled;
-    /// <summary>The last plan, with the CIB and the cluster time that it was computed from.</summary>
-    private (Cib Cib, long At, Plan Plan)? _planned;
+    /// <summary>The last plan, with the inputs that it was computed from.</summary>
+    private (Cib Cib, long At, ValueList<string> KeptOrder, Plan Plan)? _planned;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -230,8 +230,8 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
     {
         var now = Now;
         var changes = TransitionMachine.Next(
-            () => PlanOf(view.Cib, now), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self, now,
-            ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null);
+            order => PlanOf(view.Cib, now, order), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self,
+            now, ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null);
         return changes.AddRange(Reassignments(view)).AddRange(
             CoordinatorRules.CompletedRequests(() => PlanOf(view.Cib, now), view.Cib, now, running));
     }
@@ -286,13 +286,14 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         }
     }
 
-    private Plan PlanOf(Cib cib, long now)
+    private Plan PlanOf(Cib cib, long now, ValueList<string> keptOrder = default)
     {
         var plan = _planned is { } known && CoordinatorRules.IsStillValid(known.Plan, known.At, now)
-            && PolicyEngine.YieldsSamePlan(known.Cib, cib)
+            && known.KeptOrder == keptOrder && PolicyEngine.YieldsSamePlan(known.Cib, cib)
                 ? known.Plan
-                : PolicyEngine.Plan(MemberList.WithStartupFencingDefault(cib, usesMemberList), now, withReasons: false);
-        _planned = (cib, now, plan);
+                : PolicyEngine.Plan(
+                    MemberList.WithStartupFencingDefault(cib, usesMemberList), now, withReasons: false, keptOrder);
+        _planned = (cib, now, keptOrder, plan);
         return plan;
     }
 

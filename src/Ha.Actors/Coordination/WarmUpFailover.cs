@@ -42,7 +42,7 @@ public static class WarmUpFailover
         {
             var plan = PolicyEngine.Plan(cib, now, withReasons: false);
             var changes = TransitionMachine.Next(
-                () => plan, cib, $"T{number}", view.CommitIndex + number, view.Self, now, ref memory);
+                _ => plan, cib, $"T{number}", view.CommitIndex + number, view.Self, now, ref memory);
             if (changes.IsEmpty)
             {
                 break;

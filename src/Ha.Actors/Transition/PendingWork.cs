@@ -42,6 +42,9 @@ internal sealed class PendingWork
     /// <summary>The number of pending probes, by node.</summary>
     public Dictionary<string, int> Probes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>True if any non-recurring operation is pending.</summary>
+    public bool HasOperations => _operations.Count > 0;
+
     /// <summary>Returns true if the operation with this intent ID is pending.</summary>
     public bool Contains(string id) => _ids.Contains(id);
 

@@ -12,6 +12,9 @@ namespace Ha.Actors.Transition;
 /// stopped for a restart has lost its stickiness.</para>
 /// <para>Any other change aborts the transition. The next one begins at once, and adopts the running operations that
 /// its own graph contains. Nothing waits for a transition to drain.</para>
+/// <para>Until the work of an aborted transition is done, new plans keep its assignment order. A placement-strategy
+/// other than the default assigns running resources first. Each start and stop would otherwise change the order, and
+/// thus the placement, so that frequent aborts could move resources back and forth forever.</para>
 /// <para>Only the coordinator holds this state. Losing it is safe, because a plan is valid for any state, but clone
 /// notifications may then be repeated or left out.</para>
 /// </remarks>
@@ -98,6 +101,17 @@ public sealed record RunningTransition
         && (Running.Values.Any(id => Graph.Actions[id].Interval == TimeSpan.Zero)
             || Graph.Ready(action => Done.Contains(action.Id)).Any(action => !Begun.Contains(action.Id)));
 
+    /// <summary>Plans again, and begins the transition for that plan.</summary>
+    internal RunningTransition Replan(Func<ValueList<string>, Plan> plan, Cib cib, PendingWork pending)
+    {
+        var order = KeepsOrder(cib.Configuration) ? Graph.AssignmentOrder : [];
+        var next = ReplaceWith(plan(order).Graph, cib, pending);
+
+        // The status and --wait plan from the CIB alone, so the cluster may become idle only with that same plan.
+        return order.IsEmpty || pending.HasOperations || next.Graph.Ready(action => next.Done.Contains(action.Id)).Any()
+            ? next : ReplaceWith(plan([]).Graph, cib, pending);
+    }
+
     /// <summary>Begins the transition for a new plan.</summary>
     internal RunningTransition ReplaceWith(TransitionGraph planned, Cib cib, PendingWork pending)
     {
@@ -135,6 +149,13 @@ public sealed record RunningTransition
     internal RunningTransition Complete(GraphAction action, CibChange change) => action.NeedsNewPlan
         ? this with { Begun = Begun.Add(action.Id) }
         : this with { Begun = Begun.Add(action.Id), Done = Done.Add(action.Id), Expected = Expected.Add(change) };
+
+    // A change of the configuration gets the plan that its preview has shown.
+    private bool KeepsOrder(Configuration configuration) => !Graph.AssignmentOrder.IsEmpty
+        && PlannedFor with { Properties = configuration.Properties } == configuration
+        && PolicyEngine.HaveSameOptions(PlannedFor, configuration)
+        && Graph.Actions.Any(action => !Done.Contains(action.Id)
+            && action is { Kind: ActionKind.Operation, Task: not (OperationName.Monitor or OperationName.Notify) });
 
     private RunningTransition Finish(string id, bool isExpected)
     {

@@ -29,7 +29,8 @@ public static class TransitionMachine
 
     /// <summary>Returns the changes that start all ready actions. The operations share as few intents as possible, so
     /// that they are committed together.</summary>
-    /// <param name="plan">Returns the plan for exactly this CIB. It is called only if a new plan is needed.</param>
+    /// <param name="plan">Returns the plan for exactly this CIB, given the assignment order to keep. It is called only
+    /// if a new plan is needed.</param>
     /// <param name="cib">The committed state.</param>
     /// <param name="transition">The name of the transition, used in keys.</param>
     /// <param name="index">The index of the last committed entry, which makes the keys unique.</param>
@@ -38,13 +39,15 @@ public static class TransitionMachine
     /// <param name="running">The transition in progress, which this method updates or replaces.</param>
     /// <param name="isSpared">Returns true for a node whose fencing must not be requested yet.</param>
     public static ValueList<CibChange> Next(
-        Func<Plan> plan, Cib cib, string transition, long index, string self, long now, ref RunningTransition running,
-        Func<string, bool>? isSpared = null)
+        Func<ValueList<string>, Plan> plan, Cib cib, string transition, long index, string self, long now,
+        ref RunningTransition running, Func<string, bool>? isSpared = null)
     {
         var pending = new PendingWork(cib);
         var isNew = !running.CanContinue(cib, now);
         var resumed = isNew ? ResumeProbes.Plan(running.PlannedFor, cib, now) : null;
-        running = isNew ? running.ReplaceWith(resumed ?? plan().Graph, cib, pending) : running;
+        running = resumed is not null ? running.ReplaceWith(resumed, cib, pending)
+            : isNew ? running.Replan(plan, cib, pending)
+            : running;
 
         // A lock must be in the log before the stop, after which the history no longer shows where the resource ran.
         var changes = isNew ? ShutdownLocks.Updates(cib, now).ToList() : [];

@@ -37,10 +37,18 @@ internal static class Scheduler
     /// <param name="withReasons">True to record the contributions to each score.</param>
     /// <param name="isLive">True for a running cluster, where operations may be in progress. See
     /// <see cref="PolicyRun.IsLive"/>.</param>
+    /// <param name="keptOrder">See <see cref="PolicyRun.KeptOrder"/>.</param>
     public static PolicyRun Run(
-        Cib cib, long now, bool withScores = false, bool withReasons = false, bool isLive = false)
+        Cib cib, long now, bool withScores = false, bool withReasons = false, bool isLive = false,
+        ValueList<string> keptOrder = default)
     {
-        PolicyRun Read() => UnpackStages.Read(cib, now, withScores, withReasons, isLive);
+        PolicyRun Read()
+        {
+            var run = UnpackStages.Read(cib, now, withScores, withReasons, isLive);
+            run.KeptOrder = keptOrder;
+            return run;
+        }
+
         return Decide(Read(), Read);
     }
 

@@ -235,12 +235,12 @@ internal sealed class PolicyWorld(int seed)
         && node.IsProcessUp == true)
         .Select(node => node.Name);
 
-    private Plan Plan()
+    private Plan Plan(ValueList<string> keptOrder = default)
     {
-        var plan = PolicyEngine.Plan(_cib, _now);
+        var plan = PolicyEngine.Plan(_cib, _now, keptOrder: keptOrder);
         Assert.Empty(PlanChecks.Violations(plan));
-        Assert.Equal(plan, PolicyEngine.Plan(_cib, _now));
-        Assert.Equal(Show(plan), Show(PolicyEngine.Plan(Shuffled(), _now)));
+        Assert.Equal(plan, PolicyEngine.Plan(_cib, _now, keptOrder: keptOrder));
+        Assert.Equal(Show(plan), Show(PolicyEngine.Plan(Shuffled(), _now, keptOrder: keptOrder)));
         return plan;
     }
 

@@ -35,14 +35,25 @@ public sealed class StepByStepTests(ITestOutputHelper output)
     public void Generated_cases_run_as_planned() => AssertRunAsPlanned(Generated(1, 30), atLeast: 110);
 
     [Fact, Trait("Tier", "full/sim")]
-    public void Five_thousand_generated_cases_run_as_planned() => AssertRunAsPlanned(
-        Generated(31, 1300), atLeast: 5000,
-        // These are open problems, which differences.md describes.
-        "seed 508, state 0: with aborts, the cluster does not become idle",
-        "seed 545, state 1: with aborts, the cluster does not become idle",
-        "seed 623, state 3: with aborts, the cluster does not become idle",
-        "seed 756, state 2: rsc9_pre_notify_promote_0 on node1 ran but is not in the graph",
-        "seed 999, state 3: rsc14_promote_0 on node5 ran but is not in the graph");
+    public void Five_thousand_generated_cases_run_as_planned() =>
+        AssertRunAsPlanned(Generated(31, 1300), atLeast: 5000);
+
+    [Theory, Trait("Tier", "gate")]
+    [InlineData(756, 2)]
+    [InlineData(999, 3)]
+    public void The_graph_that_restarts_a_promoted_instance_also_promotes_it(int seed, int state) =>
+        AssertRunAsPlanned([Generated(seed, 1).ElementAt(state)], atLeast: 1);
+
+    [Theory, Trait("Tier", "gate")]
+    [InlineData(508, 0, 1910)]
+    [InlineData(545, 1, 2059)]
+    [InlineData(623, 3, 2373)]
+    public void A_balanced_placement_settles_despite_frequent_aborts(int seed, int state, int abortSeed)
+    {
+        var cib = Generated(seed, 1).ElementAt(state).Cib;
+        Assert.Null(new OneShotComparison(cib, Now).ProblemWithAborts(abortSeed, percent: 50));
+        Assert.True(new SteppedCluster(cib, Now, abortSeed, abortPercent: 100).Run(limit: 300));
+    }
 
     // Each seed gives a cluster at its first start, and then after rounds of random failures and changes.
     private static IEnumerable<(string Name, Cib Cib, long Now)> Generated(int first, int count)
@@ -64,8 +75,7 @@ public sealed class StepByStepTests(ITestOutputHelper output)
         }
     }
 
-    private void AssertRunAsPlanned(
-        IEnumerable<(string Name, Cib Cib, long Now)> cases, int atLeast, params string[] knownProblems)
+    private void AssertRunAsPlanned(IEnumerable<(string Name, Cib Cib, long Now)> cases, int atLeast)
     {
         var (count, replanned, differences) = (0, 0, new List<string>());
         foreach (var (name, cib, now) in cases.Where(one => OneShotComparison.IsSupported(one.Cib, one.Now)))
@@ -83,7 +93,7 @@ public sealed class StepByStepTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"{count} cases, of which {replanned} are planned again on purpose");
-        Assert.True(differences.SequenceEqual(knownProblems), $"The differences are:\n{string.Join('\n', differences)}");
+        Assert.True(differences.Count == 0, $"The differences are:\n{string.Join('\n', differences)}");
         Assert.True(count >= atLeast, $"only {count} cases are supported");
     }
 }

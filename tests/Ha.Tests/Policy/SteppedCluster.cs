@@ -47,7 +47,8 @@ internal sealed class SteppedCluster(Cib cib, long now, int seed, int abortPerce
         {
             var index = Cib.Status.Sequence + 1;
             var changes = TransitionMachine.Next(
-                () => PolicyEngine.Plan(Cib, now, withReasons: false), Cib, $"T{index}", index, "", now, ref _running);
+                order => PolicyEngine.Plan(Cib, now, withReasons: false, order), Cib, $"T{index}", index, "", now,
+                ref _running);
             foreach (var change in changes)
             {
                 Begin(change);

@@ -32,6 +32,9 @@ internal sealed class PolicyRun
     /// only when no action is in progress.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>The <see cref="TransitionGraph.AssignmentOrder"/> to keep; empty to compute a new one.</summary>
+    public ValueList<string> KeptOrder { get; set; }
+
     /// <summary>The node and Unix time of the next attempt, for the resources that are banned everywhere.</summary>
     public Dictionary<string, (string Node, long At)> NextAttempts { get; } = new(StringComparer.Ordinal);
 

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
@@ -6,10 +7,20 @@ namespace Ha.Policy.Scheduling.Placement;
 /// other than the default, ties go to the resource with the higher node scores.</summary>
 internal static class PlacementOrder
 {
+    /// <summary>Returns the <see cref="TransitionGraph.AssignmentOrder"/> of a finished run.</summary>
+    public static ValueList<string> Of(PolicyRun run) =>
+        run.Options.Placement == "default" ? [] : run.Resources.Select(resource => resource.Id).ToValueList();
+
     public static void Sort(PolicyRun run)
     {
         if (run.Options.Placement == "default")
         {
+            return;
+        }
+
+        if (!run.KeptOrder.IsEmpty)
+        {
+            SortAsKept(run);
             return;
         }
 
@@ -29,6 +40,15 @@ internal static class PlacementOrder
 
         InstanceOrder.Sort(run.Resources, (one, other) =>
             Compare(nodes, one, scores[one], other, scores[other]));
+    }
+
+    // A rule may have changed a priority meanwhile, and a probe may have found a removed resource.
+    private static void SortAsKept(PolicyRun run)
+    {
+        var ranks = run.KeptOrder.Distinct().Index().ToDictionary(pair => pair.Item, pair => pair.Index);
+        int RankOf(PolicyResource resource) => ranks.GetValueOrDefault(resource.Id, ranks.Count);
+        InstanceOrder.Sort(
+            run.Resources, (one, other) => (other.Priority, RankOf(one)).CompareTo((one.Priority, RankOf(other))));
     }
 
     private static int Compare(
