@@ -34,7 +34,8 @@ public static class SiteRules
     public static string? WhyNotPromoted(UpstreamState upstream, string resource, bool isForced) => upstream switch
     {
         UpstreamState.Primary => $"The other site still accepts writes. Run 'ha db demote-site {resource}' there first.",
-        UpstreamState.Ahead when !isForced => "The other site has WAL that this site has not received. Wait until 'ha status' shows that it has caught up. If both sites have accepted writes, it never will. To give up that WAL, add --accept-loss.",
+        UpstreamState.Ahead when !isForced => "The other site has WAL that this site has not received. Wait until 'ha status' shows that it has caught up. "
+            + "If both sites have accepted writes, it never will. To give up that WAL, add --accept-loss.",
         UpstreamState.Unreachable when !isForced => "The other site does not respond, so it may still accept writes, and its last commits may be missing here. "
             + "Make sure that its database is off and stays off, then add --accept-loss.",
         _ => null,
@@ -45,7 +46,8 @@ public static class SiteRules
     {
         _ when isForced => null,
         UpstreamState.Primary => "The other site is already a primary. To follow it, this site must discard the commits that it never sent there. Save them if you need them, then add --accept-loss.",
-        UpstreamState.Unreachable => "The other site does not respond, so it could not take over. Check the parameter upstream, and that site's pg_hba.conf and status. To make this site read-only anyway, as after a drill, add --accept-loss.",
+        UpstreamState.Unreachable => "The other site does not respond, so it could not take over. Check the parameter upstream, and that site's pg_hba.conf and status. "
+            + "To make this site read-only anyway, as after a drill, add --accept-loss.",
         _ => null,
     };
 }

@@ -116,7 +116,8 @@ internal sealed class ConfigurationWriter(PostgresServer server)
         var search = values.GetValueOrDefault(LibraryPath) ?? await server.Programs.Setting(LibraryPath, cancel);
         bool Exists(string name) =>
             (name.Contains('/') ? [name] : $"{search}:$libdir".Split(':').Select(one => $"{one}/{name}"))
-            .Select(one => Path.Combine(server.Settings.Data, one.Replace("$libdir", directory, StringComparison.Ordinal)))
+            .Select(one =>
+                Path.Combine(server.Settings.Data, one.Replace("$libdir", directory, StringComparison.Ordinal)))
             .Any(one => File.Exists(one) || File.Exists($"{one}.so"));
         return names.Find(name => !Exists(name)) is { } missing
             ? SafeText.Of($"the library {missing} is not installed on this host") : "";

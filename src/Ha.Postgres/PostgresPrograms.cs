@@ -138,7 +138,8 @@ internal sealed class PostgresPrograms(
     public async Task<string> LibraryDirectory(CancellationToken cancel)
     {
         var end = await account.Run(
-            Path.Combine(dataDirectory.BinDirectory, "pg_config"), ["--pkglibdir"], s_noEnvironment, s_startTimeout, cancel);
+            Path.Combine(
+                dataDirectory.BinDirectory, "pg_config"), ["--pkglibdir"], s_noEnvironment, s_startTimeout, cancel);
         return end.ExitCode == 0 ? end.Output.Trim() : "";
     }
 

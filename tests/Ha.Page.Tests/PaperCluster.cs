@@ -129,7 +129,8 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         for (var step = 0; step < steps; step++)
         {
             var plan = PolicyEngine.Plan(View.Cib, Seconds);
-            var changes = TransitionMachine.Next(_ => plan, View.Cib, $"T{_index}", _index, View.Self, Seconds, ref _memory);
+            var changes =
+                TransitionMachine.Next(_ => plan, View.Cib, $"T{_index}", _index, View.Self, Seconds, ref _memory);
             if (changes.IsEmpty)
             {
                 return;

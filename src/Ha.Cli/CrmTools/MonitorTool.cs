@@ -87,7 +87,7 @@ internal static class MonitorTool
 
     // Each element is on its own line, because agents parse the output line by line.
     private static ToolOutcome.Print Print(XElement root) =>
-        new(root.ToString().Replace(" />", "/>", StringComparison.Ordinal));
+        new("<?xml version=\"1.0\"?>\n" + root.ToString().Replace(" />", "/>", StringComparison.Ordinal));
 
     private static ToolOutcome.Print OneLine(MonitorStatus status, ToolContext context)
     {

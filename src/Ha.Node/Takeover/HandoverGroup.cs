@@ -19,11 +19,19 @@ internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<strin
     private readonly CorosyncLink _link = new("ha-takeover", corosync.LocalName, allowPlaintext: true);
     private readonly Channel<LinkEvent> _events = Channel.CreateBounded<LinkEvent>(MaxEvents);
     private readonly List<(uint Node, HandoverMessage Message)> _received = [];
+    private readonly CancellationTokenSource _broken = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+    private bool _wasComplete;
+
+    /// <summary>Canceled when a command leaves, so that no phase keeps waiting for its node.</summary>
+    public CancellationToken Broken => _broken.Token;
+
+    /// <summary>Why <see cref="Broken"/> was canceled.</summary>
+    public string Failure { get; private set; } = "The command was interrupted.";
 
     /// <summary>Waits until the command runs on all nodes.</summary>
     public async Task Join(TimeSpan timeout)
     {
-        _link.Start(happened => _events.Writer.TryWrite(happened));
+        _link.Start(OnEvent);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
         var missing = "the other nodes";
@@ -32,7 +40,7 @@ internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<strin
             while (missing.Length > 0)
             {
                 if (await Next(limit.Token) is LinkEvent.MembersChanged changed
-                    && (missing = NamesOf(node => changed.Members.All(one => one.NodeId != node))).Length > 0)
+                    && (missing = Missing(changed)).Length > 0)
                 {
                     report($"Waiting until the same command runs on {missing}.");
                 }
@@ -57,8 +65,8 @@ internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<strin
                         HistoryCompression.Decompress(
                             delivered.Message.ToArray()), TakeoverJson.Default.HandoverMessage)!));
                     break;
-                case LinkEvent.MembersChanged { Left: { IsEmpty: false } left }:
-                    throw new IOException($"The command on {NamesOf(node => left.Any(one => one.NodeId == node))} has ended, or that node has failed.");
+                case LinkEvent.MembersChanged { Left.IsEmpty: false }:
+                    throw new IOException(Failure);
             }
         }
 
@@ -68,7 +76,28 @@ internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<strin
         return round;
     }
 
-    public void Dispose() => _link.Dispose();
+    public void Dispose()
+    {
+        _link.Dispose();
+        _broken.Dispose();
+    }
+
+    private void OnEvent(LinkEvent happened)
+    {
+        if (happened is LinkEvent.MembersChanged changed && !_broken.IsCancellationRequested)
+        {
+            var missing = Missing(changed);
+            if (_wasComplete && missing.Length > 0)
+            {
+                Failure = $"The command on {missing} has ended, or that node has failed.";
+                _ = _broken.CancelAsync();
+            }
+
+            _wasComplete |= missing.Length == 0;
+        }
+
+        _events.Writer.TryWrite(happened);
+    }
 
     private async Task Send(byte[] bytes)
     {
@@ -89,6 +118,7 @@ internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<strin
         var other => other,
     };
 
-    private string NamesOf(Func<uint, bool> isChosen) =>
-        string.Join(", ", corosync.Nodes.Where(node => isChosen(node.NodeId)).Select(node => node.Name));
+    private string Missing(LinkEvent.MembersChanged group) => string.Join(
+        ", ", corosync.Nodes.ExceptBy(group.Members.Select(one => one.NodeId), node => node.NodeId)
+            .Select(one => one.Name));
 }

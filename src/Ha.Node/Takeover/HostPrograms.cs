@@ -54,6 +54,7 @@ internal sealed record HostPrograms(TimeSpan Limit, CancellationToken Cancel)
     public async Task StopFrozen(IClusterManager manager, string unit)
     {
         await WaitFor($"{unit} is in maintenance mode", async () => await manager.State() < ManagerState.Paused);
+        Cancel.ThrowIfCancellationRequested();
         await Systemd("stop", unit);
     }
 

@@ -15,7 +15,6 @@ internal sealed class TakeoverCommand(
 {
     private static readonly TimeSpan s_defaultLimit = TimeSpan.FromMinutes(5);
 
-    private readonly OwnManager _own = new(call, settings, corosync, host);
     private readonly string _recordPath = Path.Combine(settings.StateDirectory, "takeover.json");
 
     public static Command Create()
@@ -72,6 +71,7 @@ internal sealed class TakeoverCommand(
     private async Task<int> Run(Manager wanted, bool onlyChecks, bool isConfirmed)
     {
         HandoverRecord? record = null;
+        using var group = new HandoverGroup(corosync, call.Note, host.Cancel);
         try
         {
             if (onlyChecks)
@@ -84,9 +84,10 @@ internal sealed class TakeoverCommand(
             Directory.CreateDirectory(settings.StateDirectory);
             await using var onlyOne = new FileStream($"{_recordPath}.lock", FileMode.Create, FileAccess.Write, FileShare.None);
             record = ReadRecord();
-            using var group = new HandoverGroup(corosync, call.Note, host.Cancel);
             await group.Join(host.Limit);
-            var handover = new Handover(settings.Name, new PacemakerManager(settings.Name, host), _own)
+            var inGroup = host with { Cancel = group.Broken };
+            var own = new OwnManager(call, settings, corosync, inGroup);
+            var handover = new Handover(settings.Name, new PacemakerManager(settings.Name, inGroup), own)
             {
                 Exchange = group.Exchange,
                 Check = () => Check(wanted, isConfirmed),
@@ -106,9 +107,9 @@ internal sealed class TakeoverCommand(
         catch (Exception e)
             when (e is IOException or UnauthorizedAccessException or OperationCanceledException or JsonException)
         {
-            return call.Fail(ExitCode.Failed, (e is OperationCanceledException ? "The command was interrupted." : e.Message)
+            return call.Fail(ExitCode.Failed, (e is OperationCanceledException ? group.Failure : e.Message)
                 + (record is null or { Phase: HandoverPhase.Done } ? "\nThis node changed nothing."
-                    : "\nThe handover is unfinished, so no failure may be recovered. On all nodes, run 'ha takeover' to end with HaCluster, or 'ha takeover --undo' to end with Pacemaker."));
+                    : "\nThe handover is unfinished, so the cluster may not recover from failures. On all nodes, run 'ha takeover' to end with HaCluster, or 'ha takeover --undo' to end with Pacemaker."));
         }
     }
 
@@ -128,8 +129,8 @@ internal sealed class TakeoverCommand(
     private async Task<TakeoverCheckReply> Inspect(Manager wanted)
     {
         var inspection = new TakeoverInspection(settings, corosync, host);
-        return wanted == Manager.HaCluster
-            ? await inspection.OfTakeover() : await inspection.OfReturn(await _own.TryRead());
+        return wanted == Manager.HaCluster ? await inspection.OfTakeover()
+            : await inspection.OfReturn(await new OwnManager(call, settings, corosync, host).TryRead());
     }
 
     private async Task<string> Check(Manager wanted, bool isConfirmed)

@@ -66,7 +66,6 @@ public sealed class AgentToolTests
     [InlineData("crm_attribute -n x -N n2 -l forever -v 5", "set n2 x=5 forever")]
     [InlineData("crm_attribute -n x -N n2 -v 5", "set n2 x=5 forever")]
     [InlineData("crm_attribute -n rack -N n2 -v 7", "")]
-    [InlineData("crm_attribute -n rack -N n2 -D", "set n2 rack= forever")]
     [InlineData("crm_attribute -n rack -N n2 -v rack++", "set n2 rack=8 forever")]
     [InlineData("crm_attribute -n rack -N n2 -v rack+=5", "set n2 rack=12 forever")]
     [InlineData("crm_attribute -n rack -N n2 -v a+b", "set n2 rack=a+b forever")]

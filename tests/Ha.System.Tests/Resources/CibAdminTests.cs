@@ -139,8 +139,10 @@ public sealed class CibAdminTests
             [new LocationBan("by-handler", "ms", "n2", true)], LocationFacts.Bans(next, 0).AsEnumerable());
         Assert.Equal(["+ constraints.location.by-handler"], Shown(cib, next));
         Assert.Contains(
-            "<ban id=\"by-handler\" resource=\"ms\" node=\"n2\"", string.Concat(MonitorTool.StatusOf(Live(next)).ToXml()), StringComparison.Ordinal);
-        Assert.Contains("role=\"Master\"", CibUpdate.TextOf(Live(next) with { IsFromDrbd = true }), StringComparison.Ordinal);
+            "<ban id=\"by-handler\" resource=\"ms\" node=\"n2\"", string.Concat(
+                MonitorTool.StatusOf(Live(next)).ToXml()), StringComparison.Ordinal);
+        Assert.Contains(
+            "role=\"Master\"", CibUpdate.TextOf(Live(next) with { IsFromDrbd = true }), StringComparison.Ordinal);
 
         // A cluster file that does not know of it leaves it there; one that no longer has the resource does not.
         var again = EditedConfiguration.WithCibadminConstraints(next.Configuration, cib.Configuration);

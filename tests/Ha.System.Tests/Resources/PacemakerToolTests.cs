@@ -28,7 +28,8 @@ public sealed class PacemakerToolTests
     {
         var file = ClusterFileReader.ReadText(Text);
         Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
-        _context = _context with { Cib = _context.Cib with { Configuration = file.Configuration, SourceText = Text, Revision = 4 } };
+        _context = _context with { Cib = _context.Cib with { Configuration = file.Configuration, SourceText = Text,
+            Revision = 4 } };
     }
 
     [Theory]
@@ -83,7 +84,8 @@ public sealed class PacemakerToolTests
         cib.XPathSelectElement("//node/instance_attributes")!.Add(XElement.Parse("<nvpair id='s' name='standby' value='on'/>"));
         Assert.IsType<ToolOutcome.Change>(Run("cibadmin -R -o configuration -X", cib.ToString()));
         Assert.StartsWith("- resources.vip.meta", ConfigurationDiff.Of(before, _context.Cib.Configuration).Single(), StringComparison.Ordinal);
-        Assert.Equal(("9", "on"), (AttributeTools.Value(_context.Cib, "n1", "master-db"), AttributeTools.Value(_context.Cib, "n1", "standby")));
+        Assert.Equal(("9", "on"), (AttributeTools.Value(
+            _context.Cib, "n1", "master-db"), AttributeTools.Value(_context.Cib, "n1", "standby")));
         Assert.Empty(Query().XPathSelectElements("//*[@name='target-role']"));
         Assert.Equal("", _context.Cib.SourceText);
         Assert.Equal(103, Assert.IsType<ToolOutcome.Fail>(Run("cibadmin -R -X", cib.ToString())).ExitCode);
@@ -93,7 +95,8 @@ public sealed class PacemakerToolTests
     public void A_patch_gives_the_new_order()
     {
         var random = new Random(1);
-        XElement Group() => new XDocument(new XElement("group", Enumerable.Range(0, 6).OrderBy(_ => random.Next()).Take(4)
+        XElement Group() =>
+            new XDocument(new XElement("group", Enumerable.Range(0, 6).OrderBy(_ => random.Next()).Take(4)
             .Select(id => new XElement("primitive", new XAttribute("id", id))))).Root!;
         foreach (var (before, after) in Enumerable.Range(0, 200).Select(_ => (Group(), Group())))
         {
@@ -106,6 +109,7 @@ public sealed class PacemakerToolTests
     public void The_text_of_crm_mon_shows_roles_and_fail_counts_and_a_lost_node()
     {
         Assert.Matches(@"(?s)partition with quorum.*Promoted: \[ n2 \].*db: migration-threshold=\d+ fail-count=3", Output("crm_mon -1rf"));
+        Run("crm_attribute -n stonith-enabled -v true");
         _context = _context with { HasQuorum = false, Reachable = ["n1"] };
         Assert.Matches("(?s)WITHOUT quorum.*n2: UNCLEAN", Output("crm_mon -1"));
     }
@@ -129,10 +133,12 @@ public sealed class PacemakerToolTests
     private ToolOutcome Run(string line, params string[] more)
     {
         var (known, decide) = AgentTools.Find(line.Split(' ')[0]);
-        Assert.True(ToolOptions.TryParse([.. line.Split(' ')[1..], .. more], known, out var options, out var error), error);
+        Assert.True(
+            ToolOptions.TryParse([.. line.Split(' ')[1..], .. more], known, out var options, out var error), error);
         var outcome = decide(options, _context);
         var changes = (outcome as ToolOutcome.Change)?.All ?? [];
-        _context = _context with { Cib = changes.Aggregate(_context.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib) };
+        _context = _context with { Cib = changes.Aggregate(
+            _context.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib) };
         return outcome;
     }
 }

@@ -87,16 +87,19 @@ public sealed class HandoverTests
         // Without a synchronization context, each host continues on the thread that completes its task.
         public Task<int> Run(Manager wanted) => Task.Run(() =>
         {
-            var waiting = new List<(HandoverMessage Message, TaskCompletionSource<IReadOnlyList<HandoverMessage>> Reply)>();
+            var waiting =
+                new List<(HandoverMessage Message, TaskCompletionSource<IReadOnlyList<HandoverMessage>> Reply)>();
             var commands = Enumerable.Range(0, 3).Select(node =>
-                new Handover($"n{node}", new Host(this, Manager.Pacemaker, node), new Host(this, Manager.HaCluster, node))
+                new Handover(
+                    $"n{node}", new Host(this, Manager.Pacemaker, node), new Host(this, Manager.HaCluster, node))
                 {
                     Exchange = message =>
                     {
                         waiting.Add((message, new()));
                         return waiting[^1].Reply.Task;
                     },
-                    Check = () => Task.FromResult(this[HandoverRules.Other(wanted)].Running.Count == 3 ? "" : "not running"),
+                    Check = () =>
+                        Task.FromResult(this[HandoverRules.Other(wanted)].Running.Count == 3 ? "" : "not running"),
                     Save = record => Step(() => _records[node] = record),
                     Report = _ => { },
                 }.Run(wanted, _records[node])).ToList();
@@ -138,7 +141,8 @@ public sealed class HandoverTests
     {
         private Cluster Own => world[manager];
 
-        public Task<ManagerState> State() => Task.FromResult(Own.Running.Contains(node) ? Own.Mode : ManagerState.Stopped);
+        public Task<ManagerState> State() =>
+            Task.FromResult(Own.Running.Contains(node) ? Own.Mode : ManagerState.Stopped);
 
         public Task<bool> IsEnabled() => Task.FromResult(true);
 
@@ -156,7 +160,8 @@ public sealed class HandoverTests
         public Task Start(Snapshot? snapshot, bool isEnabled) => world.Step(() => Own.Running.Add(node));
 
         public Task Load(Snapshot snapshot) => world.Step(() => (Own.Mode, Own.Knows) =
-            Own.Mode == ManagerState.Starting ? (ManagerState.Frozen, int.Parse(snapshot.Cib, null)) : (Own.Mode, Own.Knows));
+            Own.Mode == ManagerState.Starting
+                ? (ManagerState.Frozen, int.Parse(snapshot.Cib, null)) : (Own.Mode, Own.Knows));
 
         public Task<(IReadOnlyList<string> Placement, IReadOnlyList<string> Actions)> Observe() =>
             Task.FromResult<(IReadOnlyList<string>, IReadOnlyList<string>)>(([], world.Planned));

@@ -47,7 +47,8 @@ public sealed class TakeoverCheckTests
         Assert.Equal(
             ["cib-bootstrap-options stonith-enabled", "redis_replication kv_REPL_INFO"],
             back.Properties.Select(set => $"{set.Id} {set.Values.Single().Name}"));
-        Assert.Equal(["rack", "master-kv", "standby"], back.Nodes[0].Attributes.Single().Values.Select(one => one.Name));
+        Assert.Equal(
+            ["rack", "master-kv", "standby"], back.Nodes[0].Attributes.Single().Values.Select(one => one.Name));
         Assert.Equal("cli-prefer-kv", back.Constraints.Single().Id);
     }
 
