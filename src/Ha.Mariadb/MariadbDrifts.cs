@@ -40,7 +40,15 @@ internal sealed class MariadbDrifts(MariadbServer server)
     /// <summary>See <see cref="ServerView.Settings"/>.</summary>
     public string? Digests => _digests.Poll(async () => await server.QueryColumn(
         $"select concat_ws('|', {string.Join(", ", s_compared.Select(name => $"@@global.{name}"))})", CancellationToken.None)
-        is [var values] ? SettingDigests.Of(s_compared.Zip(values.Split('|'))) : null);
+        is [var values] ? SettingDigests.Of(s_compared.Zip(values.Split('|')).Concat(BinlogFilters)) : null);
+
+    // A primary with a filter that its replicas lack acknowledges writes that the next switchover loses.
+    private IEnumerable<(string Name, string Value)> BinlogFilters =>
+        from option in _startedWith?.Options ?? server.Programs.StartedWith ?? []
+        from name in MariadbInspection.BinlogFilterOptions
+        let value = MariadbPrograms.ValueOf([option], name)
+        where value is not null
+        select (name.Replace('-', '_'), value);
 
     /// <summary>True if the server was started with a binlog filter.</summary>
     public bool HasBinlogFilter =>

@@ -141,10 +141,12 @@ public static class MariadbInspection
             ? $"the server's configuration sets datadir to {SafeText.Of(other)}, but the resource uses {settings.Data}. Set the resource's 'datadir' parameter to the directory that holds the data"
             : "";
 
+    internal static string[] BinlogFilterOptions => ["binlog-do-db", "binlog-ignore-db"];
+
     /// <summary>Returns a warning if some changes are not written to the binlog, otherwise empty.</summary>
     internal static string BinlogFilter(IReadOnlyList<string> configured) =>
-        Array.Find(["binlog-do-db", "binlog-ignore-db"], name => MariadbPrograms.ValueOf(configured, name) is not null) is { } filter
-            ? $"{filter.Replace('-', '_')} excludes some changes from replication, so a failover loses them. Remove that option" : "";
+        Array.Find(BinlogFilterOptions, name => MariadbPrograms.ValueOf(configured, name) is not null) is { } filter
+            ? $"{filter.Replace('-', '_')} excludes some changes from replication, so a failover or switchover loses them. Remove that option, and re-clone the replicas before the primary changes" : "";
 
     /// <summary>Returns the warning for the result of <see cref="PrivilegedAccountsSql"/>.</summary>
     internal static string PrivilegedAccountsText(IReadOnlyList<string> accounts) => SafeText.Of(

@@ -97,17 +97,13 @@ internal sealed class ConsumerSlots(PostgresServer server)
     {
         var facts = server.Facts;
         _hasFailoverSlot = slots.Exists(slot => slot.Kind == SlotKind.Failover);
-        Warnings = [.. slots.Select(SlotRules.ProblemOf)];
         Remember(slots, slots);
-        var lost = facts.OptionOfPrimary(DatabaseNames.Slots) is not null ? []
-            : Slot.ParseAll(facts.Option(DatabaseNames.Slots)).Select(slot => slot.Name)
-                .Except(slots.Select(slot => slot.Name)).ToList();
-        if (lost.Count > 0)
-        {
-            await Announce($"the new primary lacks the replication slots {string.Join(", ", lost)}. Create them, and set their consumers up again", cancel);
-        }
-
-        var texts = slots.Where(slot => !slot.IsLost).Select(slot => slot.Text).DefaultIfEmpty("-");
+        var isNewPrimary = facts.OptionOfPrimary(DatabaseNames.Slots) is null;
+        var missing = SlotRules.Missing(facts.Option(DatabaseNames.Slots), isNewPrimary, slots)
+            .FindAll(name => !SettingDigests.Matches(server.Settings.IgnoredSlots, name));
+        Warnings = [.. slots.Select(SlotRules.ProblemOf), .. missing.Select(SlotRules.ProblemOfMissing)];
+        var texts = slots.Where(slot => !slot.IsLost).Select(slot => slot.Text)
+            .Concat(missing.Select(name => SlotRules.MissingMark + name)).DefaultIfEmpty("-");
         await facts.PublishOption(DatabaseNames.Slots, string.Join(' ', texts), cancel);
     }
 

@@ -137,9 +137,8 @@ internal sealed class PostgresPrograms(
     /// <summary>Returns the directory that $libdir stands for, or empty if pg_config is not installed.</summary>
     public async Task<string> LibraryDirectory(CancellationToken cancel)
     {
-        var end = await account.Run(
-            Path.Combine(
-                dataDirectory.BinDirectory, "pg_config"), ["--pkglibdir"], s_noEnvironment, s_startTimeout, cancel);
+        var program = Path.Combine(dataDirectory.BinDirectory, "pg_config");
+        var end = await account.Run(program, ["--pkglibdir"], s_noEnvironment, s_startTimeout, cancel);
         return end.ExitCode == 0 ? end.Output.Trim() : "";
     }
 

@@ -47,9 +47,25 @@ public sealed record Slot(string Name, SlotKind Kind, ulong From)
 /// its slot. Pure functions.</summary>
 public static class SlotRules
 {
+    /// <summary>Precedes the name of a missing slot in what the primary publishes. It is a stored format.</summary>
+    public const char MissingMark = '!';
+
     private const string OrIgnore = "or list it in the resource parameter ignore_slots";
 
     private static readonly TimeSpan s_rowsHeldFor = TimeSpan.FromMinutes(30);
+
+    /// <summary>Returns the slots that a change of primary has lost, and that have not been created again. A slot that
+    /// vanishes on the same primary was dropped on purpose.</summary>
+    public static List<string> Missing(string published, bool isNewPrimary, List<Slot> own)
+    {
+        var earlier = published.Split(' ').Where(word => word.StartsWith(MissingMark)).Select(word => word[1..]);
+        var expected = Slot.ParseAll(isNewPrimary ? published : "").Select(slot => slot.Name);
+        return [.. earlier.Concat(expected).Except(own.Select(slot => slot.Name))];
+    }
+
+    /// <summary>Returns the warning for one of the <see cref="Missing"/> slots.</summary>
+    public static string ProblemOfMissing(string name) =>
+        $"the replication slot {name} was lost when the primary changed. Create it and set its consumer up again, {OrIgnore}";
 
     /// <summary>Returns the SQL expressions that bring a standby's slots in line with the primary's.</summary>
     /// <param name="known">The slots that a primary has had. Others were created on the standby, and stay.</param>

@@ -184,8 +184,7 @@ internal static class CibPatch
     }
 
     private static int PositionOf(XElement change) => change.Attribute("operation")?.Value is "create" or "move"
-        && int.TryParse(change.Attribute(
-            "position")?.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var at) ? at : -1;
+        && int.TryParse(change.Attribute("position")?.Value, CultureInfo.InvariantCulture, out var at) ? at : -1;
 
     private static void Insert(XElement parent, XElement child, XElement change)
     {

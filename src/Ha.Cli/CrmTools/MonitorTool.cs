@@ -13,8 +13,8 @@ internal static class MonitorTool
 {
     public static readonly IReadOnlyList<ToolOption> Options =
     [
-        new("one-shot", '1', None), new(
-            "as-xml", 'X', None), new("output-as", ' ', Required), new("inactive", 'r', None),
+        new("one-shot", '1', None), new("as-xml", 'X', None), new("output-as", ' ', Required),
+        new("inactive", 'r', None),
         new("group-by-node", 'n', None), new("show-node-attributes", 'A', None), new("failcounts", 'f', None),
         new("operations", 'o', None), new("disable-ncurses", 'N', None), new("verbose", 'V', None),
         new("daemonize", 'd', None), new("pid-file", 'p', Required), new("interval", 'i', Required),
@@ -112,8 +112,13 @@ internal static class MonitorTool
         var sections = usual.ToHashSet(StringComparer.Ordinal);
         foreach (var (isIncluded, word) in options.All.SelectMany(Choices))
         {
-            string[] named = word switch { "all" or "none" => s_all, "summary" => s_summary, "fencing" =>
-                s_fencing, _ => [word] };
+            string[] named = word switch
+            {
+                "all" or "none" => s_all,
+                "summary" => s_summary,
+                "fencing" => s_fencing,
+                _ => [word],
+            };
             if (!named.All(s_all.Contains))
             {
                 return null;

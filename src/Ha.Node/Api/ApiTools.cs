@@ -99,10 +99,10 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
     {
         foreach (var change in step.All)
         {
-            if (await Commit(
-                change, ApiServer.PrincipalOf(context), context.RequestAborted) is ToolOutcome.Fail failure)
+            var end = await Commit(change, ApiServer.PrincipalOf(context), context.RequestAborted);
+            if (end is ToolOutcome.Fail)
             {
-                return (change, failure);
+                return (change, end);
             }
         }
 

@@ -61,9 +61,9 @@ internal sealed class HandoverGroup(CorosyncConfiguration corosync, Action<strin
             switch (await Next(cancel))
             {
                 case LinkEvent.Delivered delivered:
-                    _received.Add((delivered.Sender.NodeId, JsonSerializer.Deserialize(
-                        HistoryCompression.Decompress(
-                            delivered.Message.ToArray()), TakeoverJson.Default.HandoverMessage)!));
+                    var json = HistoryCompression.Decompress(delivered.Message.ToArray());
+                    var theirs = JsonSerializer.Deserialize(json, TakeoverJson.Default.HandoverMessage)!;
+                    _received.Add((delivered.Sender.NodeId, theirs));
                     break;
                 case LinkEvent.MembersChanged { Left.IsEmpty: false }:
                     throw new IOException(Failure);

@@ -48,9 +48,8 @@ internal sealed class OwnManager(
     {
         await Commit(new CibChange.SetProperty(MaintenanceOption, Frozen, Reason));
         var cib = await ReadWhenIdle();
-        return new Snapshot(
-            Manager.HaCluster, ReturnCib.Of(
-                cib, corosync, settings.OpenSecrets()), PacemakerTools.PlacementOf(cib, isLive: true));
+        var text = ReturnCib.Of(cib, corosync, settings.OpenSecrets());
+        return new Snapshot(Manager.HaCluster, text, PacemakerTools.PlacementOf(cib, isLive: true));
     }
 
     public async Task Stop(Snapshot? snapshot)
@@ -74,21 +73,19 @@ internal sealed class OwnManager(
 
     public Task Prepare(Snapshot snapshot)
     {
-        HostPrograms.MoveAside(
-            new[] { settings.StateDirectory, Path.GetDirectoryName(
-                CommandRoot.DefaultSocket)!, settings.OperationDirectory }
-                .Where(Directory.Exists).SelectMany(Directory.GetFileSystemEntries)
-                .Where(path =>
-                    !s_keptFiles.Any(kept => Path.GetFileName(path).StartsWith(kept, StringComparison.Ordinal)))
-                .Append(Path.Combine(Path.GetDirectoryName(ClusterFileInput.DefaultPath)!, "conf.d")));
+        var (file, nodeFile) = (ClusterFileInput.DefaultPath, NodeFile.DefaultPath);
+        string[] directories =
+            [settings.StateDirectory, Path.GetDirectoryName(CommandRoot.DefaultSocket)!, settings.OperationDirectory];
+        HostPrograms.MoveAside(directories.Where(Directory.Exists).SelectMany(Directory.GetFileSystemEntries)
+            .Where(path => !s_keptFiles.Any(kept => Path.GetFileName(path).StartsWith(kept, StringComparison.Ordinal)))
+            .Append(Path.Combine(Path.GetDirectoryName(file)!, "conf.d")));
+
         var text = TakeoverImport.Of(PacemakerTools.Parse(snapshot.Cib)).Text;
-        HostPrograms.Require(
-            ClusterFileInput.DefaultPath, PrivateFile.WriteKeepingOld(ClusterFileInput.DefaultPath, text, out _));
-        HostPrograms.Require(
-            NodeFile.DefaultPath,
-            SetupSteps.SaveSettings(AgentInspection.SettingsIn(
-                NodeFile.DefaultPath), NodeFile.DefaultPath, settings.Name, isEmbedded: false));
-        OutdatedFile.Record(call, ClusterFileInput.DefaultPath, revision: 1);
+        HostPrograms.Require(file, PrivateFile.WriteKeepingOld(file, text, out _));
+        OutdatedFile.Record(call, file, revision: 1);
+
+        var written = AgentInspection.SettingsIn(nodeFile);
+        HostPrograms.Require(nodeFile, SetupSteps.SaveSettings(written, nodeFile, settings.Name, isEmbedded: false));
         return Task.CompletedTask;
     }
 

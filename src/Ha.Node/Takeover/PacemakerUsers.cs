@@ -38,8 +38,8 @@ internal static partial class PacemakerUsers
 
         foreach (var path in s_environments)
         {
-            if (string.Join(", ", Variable().Matches(host.Read(path))
-                .Select(match => match.Groups[1].Value)) is { Length: > 0 } variables)
+            var variables = string.Join(", ", Variable().Matches(host.Read(path)).Select(one => one.Groups[1].Value));
+            if (variables.Length > 0)
             {
                 yield return Difference($"These variables of {path} will have no effect, and will not reach the agents: {variables}");
             }

@@ -117,8 +117,8 @@ internal sealed class TakeoverCommand(
     {
         try
         {
-            return File.Exists(_recordPath) ? JsonSerializer.Deserialize(
-                File.ReadAllText(_recordPath), TakeoverJson.Default.HandoverRecord) : null;
+            return !File.Exists(_recordPath) ? null
+                : JsonSerializer.Deserialize(File.ReadAllText(_recordPath), TakeoverJson.Default.HandoverRecord);
         }
         catch (JsonException)
         {

@@ -18,10 +18,9 @@ internal sealed record TakeoverImport(
         var state = ImportedState.Of(cib);
         var imported = CibImport.ToClusterFile(state.Configuration);
         var constraints = imported.Configuration.Constraints.ToLookup(ImportedState.IsState);
+        var text = ClusterFileWriter.Write(imported.Configuration with { Constraints = [.. constraints[false]] });
         return new TakeoverImport(
-            ClusterFileWriter.Write(
-                imported.Configuration with { Constraints = [.. constraints[false]] }), imported.Notes,
-            [.. state.Changes.Select(one => one.Change)], [.. constraints[true]]);
+            text, imported.Notes, [.. state.Changes.Select(one => one.Change)], [.. constraints[true]]);
     }
 
     /// <summary>Reads the file as <c>ha apply</c> would on this host.</summary>

@@ -53,8 +53,10 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
         }
 
         List<TakeoverFinding> findings =
-            [.. TakeoverChecks.OfState(cib, corosync, HostPrograms.Now, isLive: true), .. TakeoverChecks.OfReturn(
-                cib.Configuration), .. OfEngine()];
+        [
+            .. TakeoverChecks.OfState(cib, corosync, HostPrograms.Now, isLive: true),
+            .. TakeoverChecks.OfReturn(cib.Configuration), .. OfEngine(),
+        ];
         if (SettledRules.HasWorkInProgress(cib))
         {
             findings.Add(Required("The cluster is starting, stopping or moving resources", "wait until it is idle"));
@@ -122,8 +124,8 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
     private async Task<List<TakeoverFinding>> OfPlans(string original, Cib imported)
     {
         SimulationResult Simulate(params SimulationEvent[] events) => PolicySimulation.Run(
-            PacemakerView.Of(
-                imported), new SimulationRequest { Now = HostPrograms.Now, WithGraph = true, Events = [.. events] });
+            PacemakerView.Of(imported),
+            new SimulationRequest { Now = HostPrograms.Now, WithGraph = true, Events = [.. events] });
 
         if ((await _tools.Simulate(original)).Actions is [_, ..] pending)
         {
@@ -152,8 +154,8 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
     // A host often cannot reach its own BMC, and does not need to.
     private async Task<List<TakeoverFinding>> OfFencing(Configuration configuration)
     {
-        var test = new FenceTest(new FenceAgents(
-            settings.FenceDirectory, settings.OpenSecrets()), AgentInspection.DescriptionsOf(settings));
+        var test = new FenceTest(
+            new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()), AgentInspection.DescriptionsOf(settings));
         var (nodes, findings) = (configuration.Nodes.Select(node => node.Name).ToList(), new List<TakeoverFinding>());
         foreach (var node in nodes.Where(node => node != settings.Name))
         {

@@ -32,8 +32,12 @@ internal sealed record TakeoverCheckReply(
     public string Verdict => Has(TakeoverFinding.UnsupportedKind) ? "unsupported"
         : Has(TakeoverFinding.RequiredKind) ? "changes-needed" : "ready";
 
-    internal int Code => Verdict switch { "ready" => ExitCode.Ok, "unsupported" => ExitCode.BadConfiguration, _ =>
-        ExitCode.Degraded };
+    internal int Code => Verdict switch
+    {
+        "ready" => ExitCode.Ok,
+        "unsupported" => ExitCode.BadConfiguration,
+        _ => ExitCode.Degraded,
+    };
 
     public override string ToString()
     {

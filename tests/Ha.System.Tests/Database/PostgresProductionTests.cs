@@ -83,6 +83,24 @@ public sealed class PostgresProductionTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_slot_that_a_failover_has_lost_is_reported_until_it_exists_again()
+    {
+        var made = await ServerFarm.Make(["n1", "n2"]);
+        made.Set("n1", "wal_level = logical");
+        made.Set("n2", "wal_level = logical");
+        using var farm = await Start(made);
+        await farm.Ask("n1", "select slot_name from pg_create_logical_replication_slot('cdc', 'pgoutput')");
+        await farm.Reports("n1", "cdc");
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Reports("n2", "slot cdc was lost");
+        await farm.Until("its record", () => Task.FromResult(farm.Cluster.Option("postgresql-slots-db") == "n2 !cdc"));
+        await farm.Ask("n2", "select slot_name from pg_create_physical_replication_slot('cdc')");
+        await farm.Until(
+            "the end", async () => !(await farm.Messages("n2")).Contains("was lost", StringComparison.Ordinal));
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_postmaster_that_takes_no_new_connection_has_failed()
     {
         using var farm = await Start(await ServerFarm.Make(["n1", "n2"], ("silence_timeout", "2s")));

@@ -309,6 +309,16 @@ public sealed class MariadbExistingDataTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task A_replica_with_a_binlog_filter_of_its_own_is_not_ready()
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        File.AppendAllText(farm.DataOf("n2") + ".cnf", "binlog_ignore_db = blog\n");
+        await farm.StartAll();
+        await farm.Reports("n2", "differs from the primary's in binlog_ignore_db");
+        await farm.Until("the mark", () => Task.FromResult(farm.Cluster.Attribute("n2", "mariadb-unready-db") is not null));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task The_agent_creates_its_own_account_and_no_thread_keeps_the_privileges_of_the_server()
     {
         using var farm = await MariadbFarm.Make("n1");

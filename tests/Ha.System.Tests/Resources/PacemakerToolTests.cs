@@ -28,8 +28,8 @@ public sealed class PacemakerToolTests
     {
         var file = ClusterFileReader.ReadText(Text);
         Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
-        _context = _context with { Cib = _context.Cib with { Configuration = file.Configuration, SourceText = Text,
-            Revision = 4 } };
+        var cib = _context.Cib with { Configuration = file.Configuration, SourceText = Text, Revision = 4 };
+        _context = _context with { Cib = cib };
     }
 
     [Theory]
@@ -84,8 +84,8 @@ public sealed class PacemakerToolTests
         cib.XPathSelectElement("//node/instance_attributes")!.Add(XElement.Parse("<nvpair id='s' name='standby' value='on'/>"));
         Assert.IsType<ToolOutcome.Change>(Run("cibadmin -R -o configuration -X", cib.ToString()));
         Assert.StartsWith("- resources.vip.meta", ConfigurationDiff.Of(before, _context.Cib.Configuration).Single(), StringComparison.Ordinal);
-        Assert.Equal(("9", "on"), (AttributeTools.Value(
-            _context.Cib, "n1", "master-db"), AttributeTools.Value(_context.Cib, "n1", "standby")));
+        Assert.Equal("9", AttributeTools.Value(_context.Cib, "n1", "master-db"));
+        Assert.Equal("on", AttributeTools.Value(_context.Cib, "n1", "standby"));
         Assert.Empty(Query().XPathSelectElements("//*[@name='target-role']"));
         Assert.Equal("", _context.Cib.SourceText);
         Assert.Equal(103, Assert.IsType<ToolOutcome.Fail>(Run("cibadmin -R -X", cib.ToString())).ExitCode);
@@ -137,8 +137,8 @@ public sealed class PacemakerToolTests
             ToolOptions.TryParse([.. line.Split(' ')[1..], .. more], known, out var options, out var error), error);
         var outcome = decide(options, _context);
         var changes = (outcome as ToolOutcome.Change)?.All ?? [];
-        _context = _context with { Cib = changes.Aggregate(
-            _context.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib) };
+        var next = changes.Aggregate(_context.Cib, (cib, one) => CibChanges.Apply(cib, one).Cib);
+        _context = _context with { Cib = next };
         return outcome;
     }
 }

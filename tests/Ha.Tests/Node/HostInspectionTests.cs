@@ -116,8 +116,8 @@ public sealed class HostInspectionTests
 
     [Theory]
     [InlineData("ext4", "is in a clone")]
-    [InlineData("gfs2", null)]
-    public Task Only_a_cluster_file_system_may_be_cloned(string type, string? expected) =>
+    [InlineData("nfs", null)]
+    public Task A_local_file_system_must_not_be_cloned(string type, string? expected) =>
         AssertFinds(expected, $"{Files}\nresources.r.params.fstype = {type}\nclones.c.of = r");
 
     [Theory]

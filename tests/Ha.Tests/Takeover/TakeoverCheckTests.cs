@@ -73,12 +73,14 @@ public sealed class TakeoverCheckTests
           </crm_config>
           <nodes>
             <node id="1" uname="n1"><instance_attributes id="a"><nvpair id="a1" name="standby" value="on"/>
-              <nvpair id="a2" name="master-kv" value="1001"/><nvpair id="a3" name="rack" value="7"/></instance_attributes></node>
+              <nvpair id="a2" name="master-kv" value="1001"/><nvpair id="a3" name="rack" value="7"/>
+            </instance_attributes></node>
             <node id="2" uname="n2"/>
           </nodes>
           <resources><primitive id="kv" class="ocf" provider="heartbeat" type="redis"/>{resource}</resources>
           <constraints><rsc_location id="cli-prefer-kv" rsc="kv" node="n1" score="INFINITY"/></constraints>
         </configuration><status><node_state id="2" uname="n2"><transient_attributes id="2"><instance_attributes id="t">
-          <nvpair id="t1" name="standby" value="on"/></instance_attributes></transient_attributes></node_state></status></cib>
+          <nvpair id="t1" name="standby" value="on"/>
+        </instance_attributes></transient_attributes></node_state></status></cib>
         """);
 }

@@ -180,10 +180,16 @@ public sealed class CibImportTests
         foreach (var file in GivenCases.Files)
         {
             var result = Import(File.ReadAllText(file));
+            if (result.Problems.Count > 0 && result.Problems.All(one => one.Code == "HA2232"))
+            {
+                Assert.Matches("controld|clvm|lvmlockd|o2cb|gfs2|:dlm", result.Text);
+                continue;
+            }
+
             if (result.Configuration.Resources.OfType<Primitive>().Any(StorageFencing.IsDevice))
             {
                 // These cases have no watchdog, and their fence_scsi devices list no disks.
-                Assert.Equal(["HA2138"], result.Problems.Select(one => one.Code).Except(["HA2210"]));
+                Assert.Equal(["HA2138"], result.Problems.Select(one => one.Code).Except(["HA2210", "HA2232"]));
                 continue;
             }
 

@@ -60,8 +60,12 @@ public sealed class MonitorStatus(Cib cib, long now, bool isLive)
     public static XElement FenceEvent(FencingRecord record) => MonitorXml.Element(
         "fence_event", ("action", record.Action), ("target", record.Target), ("client", record.Origin),
         ("origin", record.Executor),
-        ("status", record.State switch { FencingState.Pending => "pending", FencingState.Failed => "failed", _ =>
-            "success" }),
+        ("status", record.State switch
+        {
+            FencingState.Pending => "pending",
+            FencingState.Failed => "failed",
+            _ => "success",
+        }),
         ("extended-status", record.State == FencingState.Pending ? "pending" : null),
         ("exit-reason", record.Error.Length > 0 ? record.Error : null),
         ("completed", record.State == FencingState.Pending ? null

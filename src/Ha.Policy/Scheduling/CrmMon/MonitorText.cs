@@ -80,8 +80,8 @@ internal static class MonitorText
 
     private static IEnumerable<string> Resources(PolicyRun run, bool showsInactive, bool isByNode) => run.Resources
         .Where(one => StatusFacts.IsShown(one)
-            && (isByNode ? !StatusFacts.IsActive(one, all: true) : showsInactive
-                || StatusFacts.IsActive(one, all: false)))
+            && (isByNode ? !StatusFacts.IsActive(one, all: true)
+                : showsInactive || StatusFacts.IsActive(one, all: false)))
         .SelectMany(one => Outdented(text => CrmStatusText.WriteResource(run, text, one, 2)))
         .Where(line => showsInactive
             || !(line.Contains(":\t Stopped", StringComparison.Ordinal)
@@ -114,8 +114,8 @@ internal static class MonitorText
         + (one.At("fail-count").Length > 0 ? $" fail-count={one.At("fail-count")} last-failure='{one.At("last-failure")}'" : "") + ":";
 
     private static string Operation(XElement one) => $"      * ({one.At("call")}) {one.At("task")}: "
-        + string.Join(' ', one.Attributes().SkipWhile(pair => pair.Name != "rc_text")
-            .Skip(1)) + $" rc={one.At("rc")} ({one.At("rc_text")})";
+        + string.Join(' ', one.Attributes().SkipWhile(pair => pair.Name != "rc_text").Skip(1))
+        + $" rc={one.At("rc")} ({one.At("rc_text")})";
 
     private static string Failure(XElement one) =>
         $"{one.At("op_key")} on {one.At("node")} '{one.At("exitstatus")}' ({one.At("exitcode")}): call={one.At("call")}, status='{one.At("status")}', "

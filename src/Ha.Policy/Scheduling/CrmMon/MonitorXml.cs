@@ -106,14 +106,14 @@ internal static class MonitorXml
     private static string? TargetRole(PolicyResource resource) =>
         resource.Meta.GetValueOrDefault("target-role") is { } role ? $"{ValueText.RoleOf(role)}" : null;
 
-    private static XElement Attributes(MonitorStatus status, PolicyNode node) =>
-        Element("node", ("name", node.Name)).With(
-        node.Attributes
-            .Where(pair =>
-                node.IsOnline && !s_hiddenPrefixes.Any(one => pair.Key.StartsWith(one, StringComparison.Ordinal))
-                && !status.IsInternal(pair.Key))
-            .OrderBy(pair => pair.Key, StringComparer.Ordinal)
+    private static XElement Attributes(MonitorStatus status, PolicyNode node)
+    {
+        bool IsHidden(string name) =>
+            s_hiddenPrefixes.Any(one => name.StartsWith(one, StringComparison.Ordinal)) || status.IsInternal(name);
+        return Element("node", ("name", node.Name)).With(node.Attributes
+            .Where(pair => node.IsOnline && !IsHidden(pair.Key)).OrderBy(pair => pair.Key, StringComparer.Ordinal)
             .Select(pair => Element("attribute", ("name", pair.Key), ("value", pair.Value))));
+    }
 
     private static XElement History(MonitorStatus status, PolicyNode node) => Element("node", ("name", node.Name)).With(
         from history in node.IsOnline ? node.State?.History ?? [] : []
@@ -147,8 +147,12 @@ internal static class MonitorXml
             "failure", ("op_key", $"{failure.ResourceId}_{entry.Operation}_{interval}"), ("node", failure.Node.Name),
             ("exitstatus", ExitText(entry.ExitCode)), ("exitreason", entry.ExitReason),
             ("exitcode", Math.Max(0, entry.ExitCode)), ("call", entry.CallId),
-            ("status", entry.Status switch { OperationStatus.Done => "complete", OperationStatus.Timeout =>
-                "Timed Out", _ => "Error" }),
+            ("status", entry.Status switch
+            {
+                OperationStatus.Done => "complete",
+                OperationStatus.Timeout => "Timed Out",
+                _ => "Error",
+            }),
             ("last-rc-change", status.TimeText(entry.LastChange)), ("queued", entry.QueueTimeMs), ("exec", entry.ExecTimeMs),
             ("interval", interval), ("task", entry.Operation));
     }
