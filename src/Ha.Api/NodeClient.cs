@@ -130,7 +130,10 @@ internal sealed class NodeClient : IDisposable
             : new ErrorReply
             {
                 Code = ExitCode.Unreachable,
-                Text = $"Cannot connect to the ha daemon at {_socket}. Run 'systemctl status ha' to check that it is running.",
+                Text = $"Cannot connect to the ha daemon at {_socket}. "
+                    + (new FileInfo("/etc/systemd/system/ha.service").LinkTarget == "/dev/null"
+                        ? "ha.service is masked, as after a return to Pacemaker. To take the cluster over again, run 'ha takeover'."
+                        : "Run 'systemctl status ha' to check that it is running."),
             };
 
     private static ErrorReply ErrorOf(HttpRequestMessage request, HttpStatusCode status, byte[] body)

@@ -62,7 +62,7 @@ internal sealed record FailoverTargets(
             .SelectMany(one => one.Reasons, (one, reason) => (one.Id, Reason: reason))
             .Where(ban => ban.Reason.Score.IsBan && !s_relative.Contains(ban.Reason.Code))
             .ToLookup(ban => ban.Reason.Node);
-        bool IsIntended(Reason ban) => ban.Code is Cause.OptIn or Cause.DiscoveryExclusive
+        bool IsIntended(Reason ban) => ban.Code is Cause.OptIn or Cause.DiscoveryExclusive or Cause.MaintenanceNode
             || (ban.Code == Cause.Location && !measured.Contains(ban.Subject ?? ""));
         var targets = new FailoverTargets(set, [.. first.ActiveOn.Union(first.Targets)], [], []);
         foreach (var node in online.Where(node => node != holder && !bans[node].Any(ban => IsIntended(ban.Reason))))

@@ -126,6 +126,12 @@ internal static class HealthRules
     public static bool IsDown(ReplicaView view, Plan plan, ResourcePlan resource, LocalFacts local)
     {
         var serving = resource.PromotedOn.IsEmpty ? resource.ActiveOn : resource.PromotedOn;
+        if (serving.IsEmpty && !resource.IsManaged && resource.InFlight?.Task == OperationName.Monitor)
+        {
+            // After a takeover, the resources run although no probe has found them yet.
+            return false;
+        }
+
         if (view.IsActive)
         {
             return resource.IsWanted && (LacksPromotion(resource) || serving.All(name => IsLost(plan, name)

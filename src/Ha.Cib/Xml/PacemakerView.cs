@@ -15,7 +15,7 @@ public static class PacemakerView
     public static Cib Of(Cib cib)
     {
         var merged = AttributeLayers.Map(cib.Configuration, layers => layers.Merged());
-        var options = Values(OptionSets.Restore(merged.Properties), PropertyCatalog.Cluster);
+        var options = Values(OptionSets.Restore(WithDerivedOptions(merged)), PropertyCatalog.Cluster);
         var configuration = merged with
         {
             Properties = Pairs(options, pair => pair with { Name = OptionNames.ToPacemaker21(pair.Name) }),
@@ -30,7 +30,7 @@ public static class PacemakerView
             Nodes = [.. cib.Status.Nodes.Select(state => WithConfiguredId(state, configuration))],
         };
         return WithAgents(
-            cib with { Configuration = WithWatchdog(configuration), Status = status },
+            cib with { Configuration = configuration, Status = status },
             agent => agent.Class == "ha" ? new AgentName("ocf", BuiltInProvider, agent.Type) : agent);
     }
 
@@ -67,13 +67,17 @@ public static class PacemakerView
         },
     };
 
-    // Without this option, Pacemaker rejects a configuration whose only fencing is the watchdog.
-    private static Configuration WithWatchdog(Configuration configuration) =>
-        WatchdogPromise.ConfiguredTimeout(configuration) is null ? configuration : configuration with
-        {
-            Properties = new AttributeLayers(LayerKind.Options, "", configuration.Properties, [])
-                .With([new NameValue("have-watchdog", "true")]),
-        };
+    // Without have-watchdog, Pacemaker rejects a configuration whose only fencing is the watchdog.
+    private static ValueList<AttributeSet> WithDerivedOptions(Configuration configuration)
+    {
+        NameValue[] derived =
+        [
+            new("cluster-name", configuration.ClusterName),
+            new("have-watchdog", WatchdogPromise.ConfiguredTimeout(configuration) is null ? "" : "true"),
+        ];
+        return new AttributeLayers(LayerKind.Options, "", configuration.Properties, [])
+            .With([.. derived.Where(pair => pair.Value != "")]);
+    }
 
     private static NodeState WithConfiguredId(NodeState state, Configuration configuration)
     {

@@ -100,6 +100,7 @@ internal static class CibUpdate
 
         List<CibChange> changes =
             [.. overrides, .. after.Element("status") is null ? [] : TransientChanges(shown, edited)];
+        changes.AddRange(MemberChanges(context.Cib, shown, edited));
         return ConfigurationDiff.Of(present, next).IsEmpty
             ? ToolOutcome.Of(changes) : WithRevision(context, next, changes);
     }
@@ -155,6 +156,23 @@ internal static class CibUpdate
         return after.Element("status") is null
             || (States(shown) == States(edited) && shown.Status.Tickets == edited.Status.Tickets)
             ? null : "In the status section, cibadmin can change only node attributes. Use 'crm_resource --refresh' or crm_ticket.";
+    }
+
+    // The override that 'ha start' has left on a member must not keep it running when its group is disabled.
+    private static IEnumerable<CibChange> MemberChanges(Cib cib, Cib shown, Cib edited)
+    {
+        const string Role = "target-role";
+        static Dictionary<string, ValueList<AttributeSet>> MetaOf(Cib of) => NameLookup.AllResources(of.Configuration)
+            .ToDictionary(one => one.Id, one => one.Meta, StringComparer.Ordinal);
+
+        var (stored, before, after) = (MetaOf(cib), MetaOf(shown), MetaOf(edited));
+        bool IsKept(string id) => after.TryGetValue(id, out var meta)
+            && meta.EffectiveValue(Role) == before.GetValueOrDefault(id).EffectiveValue(Role);
+        return after.Where(one => !IsKept(one.Key))
+            .Select(one =>
+                new CibChange.SetMeta(one.Key, Role, one.Value.EffectiveValue(Role), EditedConfiguration.Source))
+            .SelectMany(change => MemberRoles.Before(cib, change)).Cast<CibChange.SetMeta>()
+            .Where(set => IsKept(set.ResourceId) && !AttributeTools.IsConfigured(stored[set.ResourceId], Role));
     }
 
     private static IEnumerable<CibChange> TransientChanges(Cib shown, Cib edited) =>

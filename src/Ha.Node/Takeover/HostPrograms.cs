@@ -50,12 +50,23 @@ internal sealed record HostPrograms(TimeSpan Limit, CancellationToken Cancel)
         }
     }
 
-    /// <summary>Stops a manager's unit, unless that would stop its resources.</summary>
-    public async Task StopFrozen(IClusterManager manager, string unit)
+    /// <summary>Stops and masks a manager's unit, unless that would stop its resources.</summary>
+    public async Task StopAndMask(IClusterManager manager, string unit)
     {
-        await WaitFor($"{unit} is in maintenance mode", async () => await manager.State() < ManagerState.Paused);
-        Cancel.ThrowIfCancellationRequested();
-        await Systemd("stop", unit);
+        // A masked unit has no KillMode=process, so stopping it would kill the services in its cgroup.
+        if (await Property(unit, "LoadState") != "masked")
+        {
+            await WaitFor($"{unit} is in maintenance mode", async () => await manager.State() < ManagerState.Paused);
+            Cancel.ThrowIfCancellationRequested();
+            await Systemd("stop", unit);
+            await Systemd("disable", "--no-reload", unit);
+            await Systemd("mask", unit);
+        }
+
+        if (await IsRunning(unit))
+        {
+            throw new IOException($"{unit} is masked, but still running. Run 'systemctl unmask {unit}'.");
+        }
     }
 
     /// <summary>Returns the runtime drop-ins with a name, which a manager writes for the units that it runs.</summary>

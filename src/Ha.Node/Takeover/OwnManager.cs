@@ -60,8 +60,8 @@ internal sealed class OwnManager(
             throw new IOException("The configuration changed after the snapshot. Make no changes during a handover.");
         }
 
-        await host.StopFrozen(this, Unit);
-        await host.Systemd("disable", Unit);
+        await host.StopAndMask(this, Unit);
+        _index = 0;
 
         // A PATH that has this directory must lead to Pacemaker's tools again.
         foreach (var path in AgentTools.Names.Select(name => Path.Combine(settings.ToolDirectory, name))
@@ -98,7 +98,8 @@ internal sealed class OwnManager(
             File.Delete(path);
         }
 
-        await (isEnabled ? host.Systemd("enable", Unit, "corosync.service") : host.Systemd("daemon-reload"));
+        await host.Systemd("unmask", Unit);
+        await (isEnabled ? host.Systemd("enable", Unit, "corosync.service") : Task.CompletedTask);
         await host.Systemd("start", Unit);
         await host.WaitFor("all nodes have joined HaCluster", async () => await TryRead() is { } cib && corosync.Nodes.All(node =>
             cib.Status.Find(node.Name) is { IsProcessUp: true, Join: "member" } state
@@ -158,13 +159,21 @@ internal sealed class OwnManager(
         _ => false,
     };
 
-    private async Task Commit(CibChange change)
+    // A slow cluster may not confirm a change in time. Sending it again is harmless, because a configuration names the
+    // revision that it replaces.
+    private Task Commit(CibChange change) => host.WaitFor("HaCluster confirms a change", async () =>
     {
         using var client = new NodeClient(settings.Socket, host.Limit);
         var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, host.Cancel);
-        _index = sent.Value is { Outcome: "ok" } done
-            ? done.Index : throw new IOException(sent.Error?.Text ?? sent.Value!.Text);
-    }
+        var reply = sent.Value ?? throw new IOException(sent.Error!.Text);
+        if (reply.Outcome == "fail" && !AgentTools.IsRevisionConflict(change, reply.Revision))
+        {
+            throw new IOException(reply.Text);
+        }
+
+        _index = Math.Max(_index, reply.Index);
+        return reply.Outcome != "unknown";
+    });
 
     private async Task<Cib> ReadWhenIdle()
     {

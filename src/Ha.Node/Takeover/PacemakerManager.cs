@@ -31,19 +31,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
 
     public async Task Stop(Snapshot? snapshot)
     {
-        if (await host.Property(Unit, "LoadState") != "masked")
-        {
-            // A masked unit has no KillMode=process, so stopping it would kill the services in its cgroup.
-            await host.StopFrozen(this, Unit);
-            await host.Systemd("disable", "--no-reload", Unit);
-            await host.Systemd("mask", Unit);
-        }
-
-        if (await host.IsRunning(Unit))
-        {
-            throw new IOException("Pacemaker is masked, but still running. Run 'systemctl unmask pacemaker'.");
-        }
-
+        await host.StopAndMask(this, Unit);
         if (snapshot?.Of == Manager.Pacemaker && HasChangedSince(snapshot.Cib, await File.ReadAllTextAsync(CibFile)))
         {
             throw new IOException("Pacemaker's configuration changed after the snapshot. Make no changes during a handover.");

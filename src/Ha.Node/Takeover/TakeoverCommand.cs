@@ -135,9 +135,9 @@ internal sealed class TakeoverCommand(
 
     private async Task<string> Check(Manager wanted, bool isConfirmed)
     {
-        if (await host.Property(UnitDropIn.OwnUnit, "LoadState") != "loaded")
+        if (await host.Property(UnitDropIn.OwnUnit, "LoadState") == "not-found")
         {
-            return "ha.service is masked or missing. Install the package, or run 'systemctl unmask ha'.";
+            return "ha.service is missing. Install the package.";
         }
 
         var reply = await Inspect(wanted);

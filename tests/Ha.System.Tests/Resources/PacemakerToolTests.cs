@@ -92,6 +92,16 @@ public sealed class PacemakerToolTests
     }
 
     [Fact]
+    public void Disabling_a_clone_also_stops_what_was_started_by_name()
+    {
+        Run("crm_resource -r db --meta -p target-role -v Started");
+        Run("cibadmin -M -X", "<meta_attributes id='dbs-meta'><nvpair id='t' name='target-role' value='Stopped'/></meta_attributes>");
+        Assert.Empty(Query().XPathSelectElements("//clone//*[@value='Started']"));
+        Run("cibadmin -D -X", "<nvpair id='t'/>");
+        Assert.Single(Query().XPathSelectElements("//clone//*[@value='Started']"));
+    }
+
+    [Fact]
     public void A_patch_gives_the_new_order()
     {
         var random = new Random(1);
