@@ -132,7 +132,7 @@ internal sealed class NodeClient : IDisposable
                 Code = ExitCode.Unreachable,
                 Text = $"Cannot connect to the ha daemon at {_socket}. "
                     + (new FileInfo("/etc/systemd/system/ha.service").LinkTarget == "/dev/null"
-                        ? "ha.service is masked, as after a return to Pacemaker. To take the cluster over again, run 'ha takeover'."
+                        ? "ha.service is masked, as after an unfinished takeover or a return to Pacemaker. To let ha manage the cluster, run 'ha takeover' on all nodes."
                         : "Run 'systemctl status ha' to check that it is running."),
             };
 

@@ -21,13 +21,13 @@ internal static class FrontCommand
         if (name is not ("ha" or "ha-front"))
         {
             // CIB_file names a file of the caller, which the daemon must not access on the caller's behalf.
-            if (Environment.GetEnvironmentVariable("CIB_file") is { Length: > 0 })
+            if (IsSet("CIB_file") || IsSet("CIB_shadow"))
             {
                 return FullProgram.Exec(name, args);
             }
 
             var resource = Environment.GetEnvironmentVariable("OCF_RESOURCE_INSTANCE")
-                ?? (Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 } ? "#drbd" : "");
+                ?? (IsSet("DRBD_RESOURCE") ? "#drbd" : IsSet("HA_TOOLS_PACKAGE") ? "#package" : "");
             return Forward(name, "/v1/tool", [name, resource, .. args], args, s_toolTimeout);
         }
 
@@ -38,6 +38,8 @@ internal static class FrontCommand
             ? Forward("ha", "/v1/command", [CanUseColor() ? "color" : "", .. args], args, s_timeout)
             : FullProgram.Exec("ha", args);
     }
+
+    private static bool IsSet(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 };
 
     private static int Forward(string name, string path, string[] body, string[] args, TimeSpan timeout)
     {

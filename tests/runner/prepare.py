@@ -18,7 +18,7 @@ DEBIAN_PACKAGES = {
     "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
     "full/lab": f"{LAB} curl",
     "full/matrix": LAB,
-    "full/pacemaker": f"{LAB} {PACEMAKER}",
+    "full/pacemaker": f"{LAB} {PACEMAKER} debootstrap",
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
     "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",

@@ -9,7 +9,8 @@ namespace Ha.Api.Health;
 /// <summary>Nodes that cannot run resources, or soon may not.</summary>
 internal static class NodeConditions
 {
-    /// <summary>The attribute of a node whose daemon has found Pacemaker running.</summary>
+    /// <summary>The attribute of a node whose daemon has found Pacemaker running. Its value is the path of
+    /// Pacemaker's own crm_attribute.</summary>
     public const string PacemakerAttribute = "#pacemaker-running";
 
     /// <summary>Unclean, offline or pending. A failed node passes through all three, which is one problem.</summary>
@@ -96,10 +97,12 @@ internal static class NodeConditions
 
     private static IEnumerable<Condition> SecondManagers(Cib cib) =>
         from state in cib.Status.Nodes
-        where state.IsProcessUp == true && state.Attributes.FindFirst(PacemakerAttribute) is not null
+        let tool = state.Attributes.FindFirst(PacemakerAttribute)?.Value
+        where state.IsProcessUp == true && tool is not null
         select Pacemaker.Of(
             state.Name, $"Pacemaker is running on {state.Name} beside ha, and can start a second copy of a resource.",
-            "Put Pacemaker in maintenance mode, so that it stops no resources. Then run 'systemctl stop pacemaker' and 'systemctl mask pacemaker', in that order.");
+            $"On {state.Name}, run '{tool} -n maintenance-mode -v true', so that Pacemaker stops no resources. Do not use pcs or crm for that. "
+            + "Then run 'systemctl stop pacemaker' and 'systemctl mask pacemaker', in that order.");
 
     private static IEnumerable<Condition> FullDisks(Cib cib) =>
         from state in cib.Status.Nodes

@@ -63,11 +63,16 @@ internal static class AgentTools
                 [new CibChange.SetAttribute(one.Node, one.Name, one.Value, IsPermanent: false, "")],
             _ => [],
         };
-        return changes.Select(change => RecordRegistry.WrittenBy(context.Cib, change))
-            .FirstOrDefault(one => one is { IsWritable: false }) is { } kind
-            ? new ToolOutcome.Fail(
-                ExitCode.Refused, $"Nothing was changed, because this is an internal record of {kind.Owner}. To repair one, see 'ha records --help'.")
-            : outcome;
+        if (changes.Select(change => RecordRegistry.WrittenBy(context.Cib, change))
+            .FirstOrDefault(one => one is { IsWritable: false }) is { } kind)
+        {
+            return new ToolOutcome.Fail(
+                ExitCode.Refused, $"Nothing was changed, because this is an internal record of {kind.Owner}. To repair one, see 'ha records --help'.");
+        }
+
+        var setsOneValue = name != "cibadmin" && !changes.OfType<CibChange.SetConfiguration>().Any();
+        return context.IsFromPackage && setsOneValue && outcome is ToolOutcome.Change { Wanted: var wanted }
+            ? ConfiguredValues.InsteadOf(wanted, context) ?? outcome : outcome;
     }
 
     /// <summary>Returns the tool name under which this process was invoked; null if it is not the name of a
@@ -90,6 +95,12 @@ internal static class AgentTools
         {
             await error.WriteLineAsync($"{name}: {parseError}");
             return ExitCode.Usage;
+        }
+
+        if (Environment.GetEnvironmentVariable("CIB_shadow") is { Length: > 0 })
+        {
+            await error.WriteLineAsync($"{name}: CIB_shadow is set, but only the tools in /usr/sbin support a shadow CIB.");
+            return ExitCode.Unknown;
         }
 
         var (given, file, failure) = ToolFiles.Read(name, options);

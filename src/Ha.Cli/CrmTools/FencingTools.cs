@@ -84,7 +84,7 @@ internal static class FencingTools
         {
             return new ToolOutcome.Print(string.Join('\n', records.Select(record => options.Has("quiet")
                 ? record.CompletedAt.ToString(CultureInfo.InvariantCulture)
-                : $"{record.Action} of {record.Target}: {StateOf(record)}")));
+                : $"{record.Action} of {record.Target}: {StateOf(record)} {MonitorStatus.FenceEvent(record).Attribute("completed")?.Value}".TrimEnd())));
         }
 
         return MonitorTool.Result("stonith_admin", [new XElement(

@@ -77,6 +77,9 @@ internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string?
     /// <summary>True if a handler of DRBD is the caller.</summary>
     public bool IsFromDrbd { get; init; }
 
+    /// <summary>True if someone other than an agent calls the tool through ha-pacemaker-tools.</summary>
+    public bool IsFromPackage { get; init; }
+
     /// <summary>The Unix time, the user and the node of the last revision.</summary>
     public (long At, string User, string Node) LastChange { get; init; } = (0, "", "");
 

@@ -264,7 +264,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
     }
 
-    // Adds to a new configuration the constraints that were created with cibadmin, so that applying a file does not
+    // Adds to a new configuration the constraints that are state, so that applying a file does not
     // delete them. They are read from the current revision, so the change is made conditional on that revision.
     private CibChange WithCibadminEdits(CibChange change) =>
         change is CibChange.SetConfiguration set && node.View.IsActive
@@ -273,7 +273,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             || set.Configuration.Constraints.Any(one => one.Origin.File == EditedConfiguration.Source))
             ? set with
             {
-                Configuration = EditedConfiguration.WithCibadminConstraints(
+                Configuration = EditedConfiguration.WithStateConstraints(
                     node.View.Cib.Configuration, set.Configuration),
                 ExpectedRevision = set.ExpectedRevision ?? node.View.Cib.Revision,
             }

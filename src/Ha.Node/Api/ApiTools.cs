@@ -14,8 +14,8 @@ namespace Ha.Node.Api;
 /// stderr.</summary>
 internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAttributes pending)
 {
-    // What ha-front sends in place of the resource instance if a handler of DRBD calls it.
-    private const string DrbdCaller = "#drbd";
+    // What ha-front sends in place of the resource instance if the caller is no agent.
+    private const string DrbdCaller = "#drbd", PackageCaller = "#package";
 
     public Task Run(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, Run);
 
@@ -60,9 +60,10 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 EncodedCibCache.For(ApiServer.RoleOf(context, view.Cib.Configuration), pending.ApplyTo(view.Cib)),
                 view.Self,
                 view.Epoch is EpochState.Active or EpochState.Inactive { IsQuorate: true },
-                resource is "" or DrbdCaller ? null : resource)
+                resource is "" or DrbdCaller or PackageCaller ? null : resource)
             {
                 IsFromDrbd = resource == DrbdCaller,
+                IsFromPackage = resource == PackageCaller,
                 LastChange = node.LastRevision is { } last
                     ? (last.At.ToUnixTimeSeconds(), last.Who, last.From) : (0, "", ""),
                 Agents = () => BuiltInAgents.Catalog,

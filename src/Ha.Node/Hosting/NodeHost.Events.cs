@@ -11,6 +11,7 @@ using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
 using Ha.Node.Commands;
 using Ha.Node.Events;
+using Ha.Node.Takeover;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
 
@@ -110,15 +111,17 @@ internal sealed partial class NodeHost
 
     private CibChange? NextAnnouncement() => NodeBuild.NextAnnouncement(View, _version) ?? NodeBuild.Pending(
         View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)))
-        ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _isBesidePacemaker ? "true" : null);
+        ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool);
 
     private async Task WatchForPacemaker()
     {
         using var timer = new PeriodicTimer(PacemakerCheck.Interval, TimeProvider.System);
-        while (await timer.WaitForNextTickAsync() && !End.IsCompleted)
+        do
         {
-            _isBesidePacemaker = PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader());
+            _pacemakerTool = PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader())
+                ? PacemakerTools.PathOf("crm_attribute") : null;
             AnnounceBuild();
         }
+        while (await timer.WaitForNextTickAsync() && !End.IsCompleted);
     }
 }

@@ -92,7 +92,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
-    private volatile bool _isBesidePacemaker;
+    private volatile string? _pacemakerTool;
     private volatile bool _dropsWatchdog;
     private bool _isLeaveRequested;
     private readonly Func<Cib, bool> _mayRunResources;

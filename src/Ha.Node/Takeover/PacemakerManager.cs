@@ -44,8 +44,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
         cib.Elements("status").Elements().Remove();
         cib.Attributes().Where(one => one.Name.LocalName is "dc-uuid" or "have-quorum").Remove();
 
-        // Pacemaker falls back to its numbered copies if it cannot use cib.xml, and those are not frozen.
-        HostPrograms.MoveAside(Directory.GetFiles(Path.GetDirectoryName(CibFile)!, "cib*"));
+        MoveCibAside();
         HostPrograms.Write(CibFile, cib.ToString());
         await host.Run("/bin/chown", ["hacluster:haclient", CibFile]);
     }

@@ -13,10 +13,20 @@ internal sealed class PacemakerTools(HostPrograms host)
     /// <summary>The directory to which the package ha-pacemaker-tools diverts them.</summary>
     public const string Originals = "/usr/lib/ha-pacemaker-tools/originals";
 
-    public const string CibFile = "/var/lib/pacemaker/cib/cib.xml";
+    public const string CibDirectory = "/var/lib/pacemaker/cib";
+    public const string CibFile = CibDirectory + "/cib.xml";
     public const string Unit = "pacemaker.service";
 
     public static bool AreDiverted => File.Exists($"{Originals}/cibadmin");
+
+    /// <summary>The path of Pacemaker's last CIB, also if it was moved aside; null if there is none.</summary>
+    public static string? LastCibFile => !Directory.Exists(CibDirectory) ? null
+        : Directory.GetFiles(CibDirectory, "cib.xml", SearchOption.AllDirectories).MaxBy(File.GetLastWriteTimeUtc);
+
+    /// <summary>Moves Pacemaker's CIB and its numbered copies aside. Once they are out of date, Pacemaker must not
+    /// start from them, and 'pcs config backup' must not save them.</summary>
+    public static void MoveCibAside() =>
+        HostPrograms.MoveAside(Directory.Exists(CibDirectory) ? Directory.GetFiles(CibDirectory, "cib*") : []);
 
     public Task<string> Run(string tool, params string[] arguments) => host.Run(PathOf(tool), arguments);
 
@@ -72,5 +82,5 @@ internal sealed class PacemakerTools(HostPrograms host)
             : throw new IOException($"Cannot read Pacemaker's CIB. {string.Join(' ', diagnostics.Items)}");
     }
 
-    private static string PathOf(string tool) => File.Exists($"{Originals}/{tool}") ? $"{Originals}/{tool}" : $"/usr/sbin/{tool}";
+    public static string PathOf(string tool) => File.Exists($"{Originals}/{tool}") ? $"{Originals}/{tool}" : $"/usr/sbin/{tool}";
 }

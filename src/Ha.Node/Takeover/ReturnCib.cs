@@ -31,8 +31,7 @@ internal static class ReturnCib
         }
 
         // The former CIB tells which schema the installed Pacemaker knows. The import has turned its ACLs into roles.
-        if (File.Exists(PacemakerTools.CibFile)
-            && CibEdit.TryRead(File.ReadAllText(PacemakerTools.CibFile), out var old, out _))
+        if (PacemakerTools.LastCibFile is { } path && CibEdit.TryRead(File.ReadAllText(path), out var old, out _))
         {
             root.SetAttributeValue("admin_epoch", CibEdit.VersionOf(old!).Admin + 1);
             old!.Attributes().Where(one => one.Name.LocalName is "validate-with" or "crm_feature_set").ToList()

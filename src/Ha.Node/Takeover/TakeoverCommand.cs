@@ -101,6 +101,11 @@ internal sealed class TakeoverCommand(
                 return call.Fail(code, text);
             }
 
+            if (wanted == Manager.HaCluster && !await host.IsRunning(PacemakerTools.Unit))
+            {
+                PacemakerTools.MoveCibAside();
+            }
+
             call.Print(new TakeoverReply(wanted, text), TakeoverJson.Default.TakeoverReply, one => one.Text + "\n");
             return code;
         }

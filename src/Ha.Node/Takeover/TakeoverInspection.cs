@@ -98,6 +98,11 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
     {
         const string Unit = PacemakerTools.Unit;
         var findings = new List<TakeoverFinding>(await host.IsRunning("sbd.service") ? [TakeoverChecks.Sbd] : []);
+        if (File.Exists(settings.Socket) && await host.IsRunning("ha.service"))
+        {
+            findings.Add(Required("ha is already running beside Pacemaker", "run 'ha status'"));
+        }
+
         if (await host.Property(Unit, "KillMode") != "process")
         {
             findings.Add(Required($"Stopping {Unit} would kill the services that it has started", "unmask it if necessary, and set KillMode=process"));

@@ -5,6 +5,7 @@ using Ha.Cli.CrmTools;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
 using Ha.Node;
 using Ha.Policy;
 
@@ -99,6 +100,32 @@ public sealed class PacemakerToolTests
         Assert.Empty(Query().XPathSelectElements("//clone//*[@value='Started']"));
         Run("cibadmin -D -X", "<nvpair id='t'/>");
         Assert.Single(Query().XPathSelectElements("//clone//*[@value='Started']"));
+    }
+
+    [Fact]
+    public void A_rollback_restores_the_constraints_of_the_tools_but_not_their_bans()
+    {
+        Run("cibadmin -C -o constraints -X", "<rsc_order id='old' first='dbs' then='vip'/>");
+        Run("crm_resource -r vip --ban -N n1");
+        var old = _context.Cib.Configuration;
+        Run("cibadmin -R -X", "<constraints><rsc_location id='new' rsc='vip' node='n1' score='1'/></constraints>");
+        Run("crm_resource -r vip --ban -N n2");
+        Assert.Equal(
+            ["cli-ban-vip-on-n2", "with", "old"],
+            EditedConfiguration.RolledBack(_context.Cib.Configuration, old).Constraints.Select(one => one.Id));
+    }
+
+    [Theory]
+    [InlineData("crm_attribute -N n1 -n rack -v 2", "~ nodes.n1.attributes.rack")]
+    [InlineData("crm_attribute -n stonith-timeout -v 90", "+ cluster.properties.fencing-timeout")]
+    [InlineData("crm_resource -r vip -m -p priority -v 5", "+ resources.vip.meta.priority")]
+    [InlineData("crm_standby -v on", "none")]
+    public void Through_the_package_only_state_is_an_override(string line, string expected)
+    {
+        (var before, _context) = (_context.Cib.Configuration, _context with { IsFromPackage = true });
+        Assert.IsType<ToolOutcome.Change>(Run(line));
+        var difference = ConfigurationDiff.Of(before, _context.Cib.Configuration).SingleOrDefault("none");
+        Assert.StartsWith(expected, difference, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -67,15 +67,27 @@ public static class EditedConfiguration
     }
 
     /// <summary>Returns <paramref name="next"/> plus the constraints that cibadmin created in
-    /// <paramref name="present"/>. These constraints are not in the user's configuration file but must survive applying
-    /// it; an example is DRBD's constraint against promoting outdated data. A constraint is dropped if the new
-    /// configuration reuses its ID or lacks its resource. These constraints are state, so any that
-    /// <paramref name="next"/> has from an old revision or a backup are removed.</summary>
-    public static Configuration WithCibadminConstraints(Configuration present, Configuration next)
+    /// <paramref name="present"/>, which survive applying a file. A constraint is dropped if the new configuration
+    /// reuses its ID or lacks its resource.</summary>
+    public static Configuration WithCibadminConstraints(Configuration present, Configuration next) =>
+        WithKept(present, next, one => one.Origin.File == Source);
+
+    /// <summary>Does the same only for the constraints that are state, such as DRBD's against promoting outdated data.
+    /// Those that <paramref name="next"/> has from an old revision or a backup are removed.</summary>
+    public static Configuration WithStateConstraints(Configuration present, Configuration next) =>
+        WithKept(present, next, IsState);
+
+    /// <summary>Returns the IDs of the constraints from cibadmin that are not state.</summary>
+    public static IEnumerable<string> KeptConstraints(Configuration configuration) =>
+        configuration.Constraints.Where(one => one.Origin.File == Source && !IsState(one)).Select(one => one.Id);
+
+    private static bool IsState(Constraint one) => one.Origin.File == Source && ImportedState.IsState(one);
+
+    private static Configuration WithKept(Configuration present, Configuration next, Func<Constraint, bool> isKept)
     {
-        next = next with { Constraints = next.Constraints.Where(one => one.Origin.File != Source).ToValueList() };
-        var made = present.Constraints.Where(one => one.Origin.File == Source
-            && next.Constraints.All(other => other.Id != one.Id)).ToList();
+        next = next with { Constraints = next.Constraints.Where(one => !isKept(one)).ToValueList() };
+        var made = present.Constraints.Where(one => isKept(one) && next.Constraints.All(other => other.Id != one.Id))
+            .ToList();
         if (made.Count == 0)
         {
             return next;
@@ -87,9 +99,9 @@ public static class EditedConfiguration
     }
 
     /// <summary>Returns the configuration that a rollback to <paramref name="old"/> applies. The members and the
-    /// constraints from cibadmin are state, and stay as they are in <paramref name="present"/>.</summary>
+    /// constraints that are state stay as they are in <paramref name="present"/>.</summary>
     public static Configuration RolledBack(Configuration present, Configuration old) =>
-        WithCibadminConstraints(present, ClusterNodes.Of(present)?.CompleteOld(old) ?? old);
+        WithStateConstraints(present, ClusterNodes.Of(present)?.CompleteOld(old) ?? old);
 
     /// <summary>True if the configuration has constraints created with cibadmin, or has a DRBD resource, whose handlers
     /// can create one at any time.</summary>
@@ -98,11 +110,8 @@ public static class EditedConfiguration
         || present.Resources.SelectMany(ResourceTree.Of).Any(one => one is Primitive { Agent.Type: "drbd" });
 
     /// <summary>Returns the configuration without the constraints of moves, bans and DRBD's handler.</summary>
-    public static Configuration WithoutState(Configuration configuration) => configuration with
-    {
-        Constraints =
-            [.. configuration.Constraints.Where(one => one.Origin.File != Source || !ImportedState.IsState(one))],
-    };
+    public static Configuration WithoutState(Configuration configuration) =>
+        configuration with { Constraints = [.. configuration.Constraints.Where(one => !IsState(one))] };
 
     /// <summary>Returns the configuration with further constraints, as if cibadmin had created them.</summary>
     public static Configuration WithConstraints(Configuration configuration, IEnumerable<Constraint> added) =>

@@ -46,7 +46,19 @@ public sealed record ImportedState(Configuration Configuration, IReadOnlyList<(C
     }
 
     /// <summary>True for a constraint that a move, a ban or DRBD's handler has left.</summary>
-    public static bool IsState(Constraint constraint) => Matches(s_stateConstraints, constraint.Id);
+    public static bool IsState(Constraint constraint) => Matches(s_stateConstraints, constraint.Id)
+        // The handler's option --id-prefix changes the start of the IDs.
+        || (constraint is LocationConstraint { Resource: { } id, Rules: [{ Score: "-INFINITY" } rule] }
+            && rule.Id.EndsWith($"-rule-{id}", StringComparison.Ordinal)
+            && rule.Expressions.All(one => one is AttributeExpression { Operation: "ne" }));
+
+    /// <summary>True if a change of an attribute or option is a change of state.</summary>
+    public static bool IsState(CibChange change) => change switch
+    {
+        CibChange.SetProperty set => IsState(LayerKind.Options, set.Name),
+        CibChange.SetAttribute set => IsState(LayerKind.NodeAttributes, set.Name),
+        _ => change is CibChange.SetMeta set && IsState(LayerKind.Meta, set.Name),
+    };
 
     internal static bool IsState(LayerKind kind, string name) => kind switch
     {

@@ -5,6 +5,7 @@ using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Import;
 
 namespace Ha.Cli.Commands.Changes;
 
@@ -45,6 +46,12 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
         if (FeasibilityView.WhyNotStartedAgain(cib, set, now) is { } unfenced)
         {
             warnings.Add($"{unfenced}.");
+        }
+
+        if (File is not null
+            && string.Join(", ", EditedConfiguration.KeptConstraints(set.Configuration)) is [_, ..] kept)
+        {
+            warnings.Add($"These constraints were made with cibadmin, pcs or crm, and stay although the file lacks them: {kept}. Add them to the file, or delete them with those tools.");
         }
 
         warnings.AddRange(UnfencingWarnings(cib, set.Configuration));
