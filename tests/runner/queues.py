@@ -15,8 +15,8 @@ LOWEST_PRIORITY = 19
 # These two queues run side by side at the end. The areas that use or rebuild artifacts/ha_*.deb must share a queue.
 # All other areas run alone, because their daemons would be fenced or their devices time out beside further labs.
 LAST_QUEUES = (
-    ("full/benchmarks", "full/rivals", "full/packages"),
-    ("full/vrrp", "full/routed", "full/integration", "full/matrix", "full/pacemaker"),
+    ("full/benchmarks", "full/rivals", "full/packages", "full/pacemaker"),
+    ("full/vrrp", "full/routed", "full/integration", "full/matrix"),
 )
 
 

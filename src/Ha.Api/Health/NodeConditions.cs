@@ -13,17 +13,22 @@ internal static class NodeConditions
     /// Pacemaker's own crm_attribute.</summary>
     public const string PacemakerAttribute = "#pacemaker-running";
 
+    /// <summary>The attribute of a node that a takeover has started, until it has a configuration.</summary>
+    public const string TakeoverAttribute = "#takeover-unfinished";
+
     /// <summary>Unclean, offline or pending. A failed node passes through all three, which is one problem.</summary>
     public static readonly ConditionKind Down = new("node-down", Severity.Warning);
     public static readonly ConditionKind Drained = new("node-drained", Severity.Warning);
     public static readonly ConditionKind Maintenance = new("node-maintenance", Severity.Warning);
     public static readonly ConditionKind DiskFull = new("disk-full", Severity.Warning);
     public static readonly ConditionKind Pacemaker = new("pacemaker-running", Severity.Warning);
+    public static readonly ConditionKind Takeover = new("takeover-unfinished", Severity.Warning);
     public static readonly ConditionKind Patching = new("node-patching", Severity.Warning);
     public static readonly ConditionKind PatchFailed = new("patch-failed", Severity.Warning);
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
-        SecondManagers(input.Cib).Concat(Unavailable(input)).Concat(FullDisks(input.Cib)).Concat(Patch(input.Cib));
+        SecondManagers(input.Cib).Concat(Takeovers(input.Cib)).Concat(Unavailable(input))
+            .Concat(FullDisks(input.Cib)).Concat(Patch(input.Cib));
 
     /// <summary>Returns the keys of the conditions that keep resources off a node.</summary>
     public static IEnumerable<string> KeysOf(string node) => new[]
@@ -103,6 +108,10 @@ internal static class NodeConditions
             state.Name, $"Pacemaker is running on {state.Name} beside ha, and can start a second copy of a resource.",
             $"On {state.Name}, run '{tool} -n maintenance-mode -v true', so that Pacemaker stops no resources. Do not use pcs or crm for that. "
             + "Then run 'systemctl stop pacemaker' and 'systemctl mask pacemaker', in that order.");
+
+    private static IEnumerable<Condition> Takeovers(Cib cib) =>
+        cib.Status.Nodes.Where(state => state.Attributes.FindFirst(TakeoverAttribute) is not null).Take(1).Select(_ =>
+            Takeover.Of("", "The takeover from Pacemaker is unfinished, so nothing manages the resources.", "Run 'ha takeover' on all nodes."));
 
     private static IEnumerable<Condition> FullDisks(Cib cib) =>
         from state in cib.Status.Nodes

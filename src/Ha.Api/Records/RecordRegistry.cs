@@ -66,7 +66,7 @@ internal static class RecordRegistry
         Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
         Option(JsonRecords.Prefix + "*", "a later release", Permanent),
         .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,
-            LinkReport.Attribute, NodeConditions.PacemakerAttribute),
+            LinkReport.Attribute, NodeConditions.PacemakerAttribute, NodeConditions.TakeoverAttribute),
         .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
         .. Attributes("a load balancer", "#balancer-*", "#replying-*"),

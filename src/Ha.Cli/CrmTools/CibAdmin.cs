@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using System.Xml.XPath;
 using Ha.Api;
+using Ha.InformationBase.Model;
 using static Ha.Cli.CrmTools.OptionValue;
 
 namespace Ha.Cli.CrmTools;
@@ -43,8 +44,23 @@ internal static class CibAdmin
                     ExitCode.Refused, "The supplied command is considered dangerous. It deletes every matching element. Add --force to proceed.");
         }
 
-        return CibUpdate.Of(context, cib => Edit(options, context, cib));
+        var outcome = CibUpdate.Of(context, cib => Edit(options, context, cib));
+
+        // Pacemaker's epoch shows that a CIB was saved before a failover or a pause. Ours does not count such changes.
+        var changesState = outcome is ToolOutcome.Change change
+            && change.All.Any(one => one is not CibChange.SetConfiguration);
+        return changesState && IsWholeCib(options, context)
+            ? new ToolOutcome.Fail(
+                ExitCode.RevisionMoved,
+                "Call failed: Update was older than existing configuration. It would change state, such as a promotion score or standby. "
+                + "Query the CIB again and repeat the edit. To change state on purpose, send a patch, as 'pcs cluster cib-push' does with diff-against.")
+            : outcome;
     }
+
+    private static bool IsWholeCib(ToolOptions options, ToolContext context) =>
+        options.LastOf(s_verbs) == "replace" && !options.Has("scope")
+        && CibEdit.TryRead(options["xml-text"] ?? context.InputTexts?.FirstOrDefault() ?? "", out var given, out _)
+        && given!.Name == "cib";
 
     // Applies the requested edit to the XML in place. Returns null on success.
     private static ToolOutcome.Fail? Edit(ToolOptions options, ToolContext context, XElement cib)

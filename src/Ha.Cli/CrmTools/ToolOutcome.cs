@@ -1,3 +1,4 @@
+using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 
@@ -92,4 +93,17 @@ internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string?
 
     /// <summary>The contents of the input files, such as --xml-file or --xml-pipe; null if there are none.</summary>
     public ValueList<string>? InputTexts { get; init; }
+
+    /// <summary>Returns the context for a node without an epoch. Its CIB still shows what ran before the host booted,
+    /// and what the node has stopped or found failed since.</summary>
+    public ToolContext WithoutOutdatedHistory(LocalFacts local)
+    {
+        bool HasEnded(string id) => local.HasStopped(id) || local.ResultOf(id)?.Failure is not null;
+        var nodes = Cib.Status.Nodes.Select(state => state with
+        {
+            History = !local.WasActive ? [] : [.. state.History.Where(
+                one => state.Name != Node || !HasEnded(InstanceId.ResourceOf(one.ResourceId)))],
+        });
+        return this with { Cib = Cib with { Status = Cib.Status with { Nodes = [.. nodes] } } };
+    }
 }

@@ -70,7 +70,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 Reachable = view.IsActive ? null : view.LinkMembers,
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
             };
-            var step = decide(toolContext);
+            var isOutdated = !view.IsActive && resource is "" or PackageCaller;
+            var step = decide(isOutdated ? toolContext.WithoutOutdatedHistory(node.Local) : toolContext);
             if (step is ToolOutcome.Dampen dampen)
             {
                 step = await Dampen(context, dampen);

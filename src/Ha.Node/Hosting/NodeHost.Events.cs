@@ -111,10 +111,13 @@ internal sealed partial class NodeHost
 
     private CibChange? NextAnnouncement() => NodeBuild.NextAnnouncement(View, _version) ?? NodeBuild.Pending(
         View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)))
-        ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool);
+        ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool)
+        ?? NodeBuild.Pending(
+            View, NodeConditions.TakeoverAttribute, _isTakenOver && View.Cib.Revision == 0 ? "true" : null);
 
     private async Task WatchForPacemaker()
     {
+        _isTakenOver = !_settings.IsEmbedded && File.Exists(HandoverRecord.PathIn(_settings.StateDirectory));
         using var timer = new PeriodicTimer(PacemakerCheck.Interval, TimeProvider.System);
         do
         {

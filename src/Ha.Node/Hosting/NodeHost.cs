@@ -93,6 +93,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
     private volatile string? _pacemakerTool;
+    private volatile bool _isTakenOver;
     private volatile bool _dropsWatchdog;
     private bool _isLeaveRequested;
     private readonly Func<Cib, bool> _mayRunResources;

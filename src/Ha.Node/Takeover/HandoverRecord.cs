@@ -52,7 +52,10 @@ internal sealed record Snapshot(Manager Of, string Cib, IReadOnlyList<string> Pl
 /// <param name="EnabledOn">The nodes whose cluster manager starts at boot.</param>
 internal sealed record HandoverRecord(
     long Serial, Manager Target, HandoverPhase Phase, bool WasPaused, IReadOnlyList<string> EnabledOn,
-    Snapshot? Snapshot = null);
+    Snapshot? Snapshot = null)
+{
+    public static string PathIn(string stateDirectory) => Path.Combine(stateDirectory, "takeover.json");
+}
 
 /// <summary>What a node tells the others when its command starts.</summary>
 internal sealed record HostState(

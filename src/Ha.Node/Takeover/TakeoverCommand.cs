@@ -15,7 +15,7 @@ internal sealed class TakeoverCommand(
 {
     private static readonly TimeSpan s_defaultLimit = TimeSpan.FromMinutes(5);
 
-    private readonly string _recordPath = Path.Combine(settings.StateDirectory, "takeover.json");
+    private readonly string _recordPath = HandoverRecord.PathIn(settings.StateDirectory);
 
     public static Command Create()
     {

@@ -8,11 +8,11 @@ NAMED = ("primitive", "group", "clone")
 SETTINGS = ("batch-limit", "maintenance-mode", "priority", "t-rack")
 
 
-def read(*command):
+def read(*command: str) -> ElementTree.Element:
     return ElementTree.fromstring(subprocess.check_output(command))
 
 
-def describe(element):
+def describe(element: ElementTree.Element) -> str:
     ignored = () if element.tag in NAMED else ("id", "end")
     values = sorted((name, "0s" if value == "0" else value) for name, value in element.items() if name not in ignored)
     children = [describe(child) for child in element if len(child) or set(child.keys()) - {"id"}]
@@ -20,17 +20,17 @@ def describe(element):
     return f"{element.tag} {values} {members} {sorted(children)}".replace("\\", "")
 
 
-configuration = read("cibadmin", "--query").find("configuration")
+configuration = read("cibadmin", "--query")[0]
 status = read("crm_mon", "--output-as=xml", "--inactive")
-lines = [describe(one) for one in configuration.find("resources") if one.get("id").startswith("t-")]
-lines += [one.get("id") for one in configuration.find("constraints")]
+lines = [describe(one) for one in configuration.findall("resources/*") if one.attrib["id"].startswith("t-")]
+lines += [one.attrib["id"] for one in configuration.findall("constraints/*")]
 lines += [describe(one) for one in configuration.iter("nvpair") if one.get("name") in SETTINGS]
 lines += [
     f"{one.get('id')} {one.get('role')} {one.get('managed')} {[node.get('name') for node in one]}"
     for one in status.iter("resource")
-    if "stonith" not in one.get("resource_agent")
+    if "stonith" not in one.attrib["resource_agent"]
 ]
-lines += [f"{one.get('name')} standby={one.get('standby')}" for one in status.find("nodes")]
+lines += [f"{one.get('name')} standby={one.get('standby')}" for one in status.findall("nodes/*")]
 lines += [f"{one.get('id')} {one.get('fail-count')}" for one in status.iterfind(".//resource_history[@fail-count]")]
 lines += [path.name for path in Path("/run/resource-agents").glob("Dummy-*")]
 print(*sorted(lines), sep="\n")

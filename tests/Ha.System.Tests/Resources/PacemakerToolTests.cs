@@ -120,12 +120,31 @@ public sealed class PacemakerToolTests
     [InlineData("crm_attribute -n stonith-timeout -v 90", "+ cluster.properties.fencing-timeout")]
     [InlineData("crm_resource -r vip -m -p priority -v 5", "+ resources.vip.meta.priority")]
     [InlineData("crm_standby -v on", "none")]
+    [InlineData("crm_standby -v off", "+ nodes.n1.attributes.standby")]
     public void Through_the_package_only_state_is_an_override(string line, string expected)
     {
         (var before, _context) = (_context.Cib.Configuration, _context with { IsFromPackage = true });
         Assert.IsType<ToolOutcome.Change>(Run(line));
         var difference = ConfigurationDiff.Of(before, _context.Cib.Configuration).SingleOrDefault("none");
         Assert.StartsWith(expected, difference, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("crm_attribute -n db_REPL_INFO -v n2")]
+    [InlineData("crm_attribute -n maintenance-mode -v true")]
+    [InlineData("crm_resource -r vip -m -p target-role -v Stopped")]
+    public void A_CIB_from_before_a_change_of_state_is_refused(string line)
+    {
+        var saved = Query().ToString();
+        Run(line);
+        Assert.Equal(103, Assert.IsType<ToolOutcome.Fail>(Run("cibadmin -R -X", saved)).ExitCode);
+    }
+
+    [Fact]
+    public void After_a_boot_without_quorum_nothing_is_shown_as_running()
+    {
+        _context = _context.WithoutOutdatedHistory(Ha.Api.Views.LocalFacts.None);
+        Assert.Equal("resource db is NOT running", Output("crm_resource -r db -W"));
     }
 
     [Fact]

@@ -45,6 +45,7 @@ public sealed class ConditionTests
         ["node-drained/n3"] = Commands("attribute n3 standby on", "attribute n3 standby -"),
         ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
         ["pacemaker-running/n3"] = Attribute(NodeConditions.PacemakerAttribute, "true"),
+        ["takeover-unfinished"] = Attribute(NodeConditions.TakeoverAttribute, "true"),
         ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
         ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),

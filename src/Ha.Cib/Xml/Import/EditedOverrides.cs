@@ -46,7 +46,7 @@ public static class EditedOverrides
             {
                 values.Add(kept);
             }
-            else if (isState && value is not null)
+            else if (value is not null && ImportedState.IsState(stored.Kind, name, value))
             {
                 values.Add(kept);
                 changes.Add(stored.Override(name, value, EditedConfiguration.Source));

@@ -55,10 +55,14 @@ public sealed record ImportedState(Configuration Configuration, IReadOnlyList<(C
     /// <summary>True if a change of an attribute or option is a change of state.</summary>
     public static bool IsState(CibChange change) => change switch
     {
-        CibChange.SetProperty set => IsState(LayerKind.Options, set.Name),
-        CibChange.SetAttribute set => IsState(LayerKind.NodeAttributes, set.Name),
-        _ => change is CibChange.SetMeta set && IsState(LayerKind.Meta, set.Name),
+        CibChange.SetProperty set => IsState(LayerKind.Options, set.Name, set.Value),
+        CibChange.SetAttribute set => IsState(LayerKind.NodeAttributes, set.Name, set.Value),
+        _ => change is CibChange.SetMeta set && IsState(LayerKind.Meta, set.Name, set.Value),
     };
+
+    // As an override, an "off" would stay for good, and defeat a later "on" in the file.
+    internal static bool IsState(LayerKind kind, string name, string? value) =>
+        IsState(kind, name) && !IsSwitchedOff(new NameValue(name, value));
 
     internal static bool IsState(LayerKind kind, string name) => kind switch
     {
