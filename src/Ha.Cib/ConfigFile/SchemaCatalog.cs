@@ -130,7 +130,7 @@ public static class SchemaCatalog
     public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
         Text("path", "How the alert is sent: the built-in sender ha:mail, ha:webhook or ha:journal, or the path of a program "
-            + "that exists on every node and is run as root on the coordinator node (Pacemaker's DC); required"),
+            + "that exists on every node and is run as root or hacluster on the coordinator node (Pacemaker's DC); required"),
         List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
         List("events", "The event types to send: conditions (each problem when it begins and ends), outages (only the critical ones), nodes, fencing, resources, attributes (default: nodes, fencing and resources)"),
         List("attributes", "Send alerts about changes of these node attributes only (default: all). Requires 'attributes' in the alert's 'events' list"),

@@ -2,7 +2,7 @@ using Ha.Api;
 
 namespace Ha.Node.Takeover;
 
-/// <summary>Carries out <see cref="HandoverRules"/> on one node, in step with the same command on the others.</summary>
+/// <summary>Carries out <see cref="HandoverRules"/> on one node, and waits for all nodes after each phase.</summary>
 internal sealed class Handover(string self, IClusterManager pacemaker, IClusterManager own)
 {
     /// <summary>Sends a message, and returns the corresponding message of every node, in the same order on

@@ -57,7 +57,7 @@ internal sealed record HandoverRecord(
     public static string PathIn(string stateDirectory) => Path.Combine(stateDirectory, "takeover.json");
 }
 
-/// <summary>What a node tells the others when its command starts.</summary>
+/// <summary>The state that a node sends to all nodes when its command starts.</summary>
 internal sealed record HostState(
     Manager Wanted, ManagerState Pacemaker, ManagerState HaCluster, bool IsSourceEnabled, HandoverRecord? Record)
 {

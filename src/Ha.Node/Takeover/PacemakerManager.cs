@@ -108,7 +108,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
     private async Task<Cib?> TryQuery() =>
         await _tools.Try("cibadmin", "--query") is { ExitCode: 0, Output: { Length: > 0 } text } ? Parse(text) : null;
 
-    // In maintenance mode, crm_resource does not wait for an operation that had begun before.
+    // In maintenance mode, crm_resource does not wait for operations that are already running.
     private async Task<string> QueryWhenIdle()
     {
         await _tools.Run("crm_resource", "--wait");

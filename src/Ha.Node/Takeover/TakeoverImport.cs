@@ -8,7 +8,7 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Takeover;
 
-/// <summary>Pacemaker's CIB as a cluster.conf, and the state that goes with it.</summary>
+/// <summary>Pacemaker's CIB, converted to a cluster.conf and runtime state.</summary>
 internal sealed record TakeoverImport(
     string Text, IReadOnlyList<Diagnostic> Notes, IReadOnlyList<CibChange> State,
     IReadOnlyList<Constraint> StateConstraints)

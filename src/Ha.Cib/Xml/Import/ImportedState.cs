@@ -60,7 +60,7 @@ public sealed record ImportedState(Configuration Configuration, IReadOnlyList<(C
         _ => change is CibChange.SetMeta set && IsState(LayerKind.Meta, set.Name, set.Value),
     };
 
-    // As an override, an "off" would stay for good, and defeat a later "on" in the file.
+    // An override with the value "off" would never expire, and would take precedence over "on" in a later file.
     internal static bool IsState(LayerKind kind, string name, string? value) =>
         IsState(kind, name) && !IsSwitchedOff(new NameValue(name, value));
 

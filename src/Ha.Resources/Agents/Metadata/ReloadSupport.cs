@@ -4,7 +4,7 @@ using Ha.InformationBase.Model;
 namespace Ha.Resources.Agents.Metadata;
 
 /// <summary>Determines from an OCF agent's metadata which parameter changes need a restart, and which action applies
-/// the others.</summary>
+/// changes that need none.</summary>
 /// <remarks>The metadata is fetched once for each version of the agent's file, beside the first operation. That is
 /// normally a probe, so a failover does not wait for it.</remarks>
 /// <param name="ocfRoot">The OCF root directory, such as /usr/lib/ocf.</param>
