@@ -49,6 +49,9 @@ public sealed record NodePorts(
     /// <summary>Runs checks and observes readiness; null to do neither.</summary>
     public IServiceProbes? Probes { get; init; }
 
+    /// <summary>Returns true if all members can read the compact log entries for probes.</summary>
+    public Func<Cib, bool> MayBatchProbes { get; init; } = static _ => false;
+
     /// <summary>The disk whose free space the node reports, or null for none.</summary>
     public StateDisk? Disk { get; init; }
 
@@ -83,8 +86,9 @@ public sealed class NodeActor : UntypedActor
         var (actorPorts, incarnation) = (ports, ports.Config.Incarnation);
         var replica = Context.ActorOf(Props.Create(() => new ReplicaActor(actorPorts)), "replica");
         replica.Tell(new ReplicaMessage.Subscribe(), ports.Watcher);
-        var usesMemberList = ports.Members is not null;
-        Context.ActorOf(Props.Create(() => new CoordinatorActor(replica, incarnation, usesMemberList)), "coordinator");
+        var (usesMemberList, mayBatch) = (ports.Members is not null, ports.MayBatchProbes);
+        Context.ActorOf(
+            Props.Create(() => new CoordinatorActor(replica, incarnation, usesMemberList, mayBatch)), "coordinator");
         var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, actorPorts)), "executor");
         var power = Context.ActorOf(Props.Create(() => new PowerStatusActor(replica, actorPorts)), "power");
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, power, actorPorts)), "fencer");

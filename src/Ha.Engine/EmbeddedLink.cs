@@ -292,7 +292,8 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             }
             else
             {
-                _woken.Wait(due);
+                // A timeout is rounded down to milliseconds, so the loop would spin for the remainder.
+                _woken.Wait((int)Math.Ceiling(due.TotalMilliseconds));
             }
         }
 

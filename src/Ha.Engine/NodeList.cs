@@ -64,7 +64,7 @@ public sealed record NodeList
             : TimeSpan.FromMilliseconds(Math.Max(50, (long)lostAfter.TotalMilliseconds / 5)),
     };
 
-    internal ViewConfig Timeouts => new(Heartbeat, LostAfter);
+    internal ViewConfig Timeouts => new(EngineTiming.HeartbeatInterval(Heartbeat, LostAfter, Nodes.Count), LostAfter);
 
     internal ValueList<LinkNode> LinkNodes =>
         Nodes.Select(node => new LinkNode(node.Id, node.Name, node.Votes)).OrderBy(node => node.NodeId).ToValueList();

@@ -245,6 +245,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Fail = reason => Violate($"the daemon on {name} exited: {reason}"),
             End = running.End,
             SbdProblem = devices => Task.FromResult(devices.IsEmpty ? "" : host.SbdProblem),
+            MayBatchProbes = _ => Knobs.BatchesProbes,
             InheritsResources = host.Truth.Started.MayRunAny,
             Started = host.Truth.Definitions,
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),

@@ -29,7 +29,8 @@ namespace Ha.Actors.Coordination;
 /// <para>A change that fails or has an unknown outcome triggers a new plan, and a timer covers decisions that depend on
 /// time. Otherwise the cluster could stay idle with work left to do.</para>
 /// </remarks>
-public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool usesMemberList)
+public sealed class CoordinatorActor(
+    IActorRef replica, string incarnation, bool usesMemberList, Func<Cib, bool> mayBatchProbes)
     : UntypedActor, IWithTimers
 {
     // The number of actions from which a graph is planned less often, and is not logged in full.
@@ -90,8 +91,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
             case ReplicaEvent.StateChanged changed:
                 _isDirty = _isDirty || changed.View.Epoch != _view?.Epoch || changed.Changes.IsEmpty
                     || changed.Changes.Any(committed =>
-                        (committed.Epoch, committed.Index) != _plannedAhead && NeedsReplan(
-                            committed.Change, changed.View.Cib));
+                        (committed.Epoch, committed.Index) != _plannedAhead && NeedsReplan(committed.Change));
                 Observe(changed);
                 _view = changed.View;
                 break;
@@ -146,22 +146,14 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         _running = changed.View.Epoch != _view?.Epoch ? _running.Abort() : _running;
     }
 
-    // Returns true if a change could make another action ready. Three kinds of change cannot: the intents that this
-    // actor just proposed, a move of the alert cursor, and a "not running" probe result while other probes of the
-    // resource are pending. An action that waits for one probe of a resource waits for all of them.
-    private bool NeedsReplan(CibChange change, Cib cib) => change switch
+    // Returns true if a change could make another action ready. The intents that this actor just proposed cannot,
+    // and neither can a move of the alert cursor.
+    private bool NeedsReplan(CibChange change) => change switch
     {
         CibChange.RecordIntent => !_awaitsResults,
         CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute } => false,
-        CibChange.RecordResult result => _running.HasBacklog || _running.Graph.HasLimits
-            || _running.Graph.Actions.Any(IsWaitingProbe)
-            || !CoordinatorRules.AwaitsOtherProbes(result, cib),
         _ => true,
     };
-
-    // The probes of a resource that can migrate may have to run one after another.
-    private static bool IsWaitingProbe(GraphAction action) =>
-        action is { Task: OperationName.Monitor, Interval.Ticks: 0, Inputs.IsEmpty: false };
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
 
@@ -211,7 +203,7 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         }
 
         var applied = CibChanges.Apply(view.Cib, uncommitted.Change);
-        if (applied.IsRefused || !NeedsReplan(uncommitted.Change, applied.Cib))
+        if (applied.IsRefused || !NeedsReplan(uncommitted.Change))
         {
             return;
         }
@@ -252,8 +244,10 @@ public sealed class CoordinatorActor(IActorRef replica, string incarnation, bool
         foreach (var change in changes)
         {
             _inFlight++;
+            var entry = change is CibChange.RecordIntent intent && mayBatchProbes(view.Cib)
+                ? ProbeGroup.Compact(intent) : change;
             replica.Tell(new ReplicaMessage.Propose(
-                $"{incarnation}-c{_requests++}", view.Self, change, view.Scaled(s_changeDeadline))
+                $"{incarnation}-c{_requests++}", view.Self, entry, view.Scaled(s_changeDeadline))
             {
                 OnlyInEpoch = ((EpochState.Active)view.Epoch).Number,
             });

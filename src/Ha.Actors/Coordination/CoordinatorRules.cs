@@ -14,8 +14,6 @@ namespace Ha.Actors.Coordination;
 /// Otherwise stale scores would move the role straight back.</para>
 /// <para>For an unchanged CIB, a plan is reused only within the same second, or while it is empty and its recheck time
 /// has not arrived. Otherwise failure timeouts and date rules would be missed.</para>
-/// <para>Planning is skipped after a "not running" probe result only if another probe of the resource is pending on a
-/// live node. A failed node never returns its result, so nothing would trigger the skipped plan.</para>
 /// <para>Only operation intents and history removals may be proposed on the basis of an uncommitted entry. Fencing and
 /// the end of a move wait for the commit.</para>
 /// </remarks>
@@ -97,16 +95,6 @@ public static class CoordinatorRules
     /// recheck time, and any other plan only within the same second.</summary>
     public static bool IsStillValid(Plan plan, long plannedAt, long now) =>
         now == plannedAt || (now > plannedAt && plan.IsSettled && !(plan.Graph.RecheckAt <= now));
-
-    /// <summary>Returns true if the result is a probe that found the resource stopped, and another probe of that
-    /// resource is pending on a live node. Probes on failed nodes are ignored, because their results never
-    /// arrive.</summary>
-    public static bool AwaitsOtherProbes(CibChange.RecordResult result, Cib cib) =>
-        result is { Failure: null,
-            Entry: { Operation: OperationName.Monitor, Interval.Ticks: 0, ExitCode: OcfExit.NotRunning } }
-        && cib.Status.Nodes.Any(state => state is { IsMember: true, IsProcessUp: true }
-            && state.History.Any(history => history.ResourceId == result.ResourceId && history.Entries.Any(entry =>
-                entry is { Operation: OperationName.Monitor, Interval.Ticks: 0, Status: OperationStatus.Pending })));
 
     /// <summary>Returns true for the latency-critical changes: operation results, fencing results, moves and drains.
     /// The coordinator plans their consequences while the change is still being written to disk.</summary>

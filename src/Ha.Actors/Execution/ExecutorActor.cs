@@ -73,7 +73,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <summary>Creates an idle executor.</summary>
     public ExecutorActor(IActorRef replica, NodePorts ports)
     {
-        _results = new PendingResults(replica, s_changeDeadline, () => _view, () => Incarnation, () => ++_serial);
+        _results = new PendingResults(
+            replica, s_changeDeadline, () => _view, () => Incarnation, () => ++_serial, ports.MayBatchProbes);
         _replica = replica;
         _ports = ports;
         _self = ports.Config.Self;
@@ -133,6 +134,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case ChangeAnswer answer:
                 OnAnswer(answer);
                 break;
+            case ExecutorMessage.ResultsDue:
+                _results.ProposeHeld();
+                break;
             case ExecutorMessage.Tick:
                 _isTicking = false;
                 StopLocally();
@@ -154,8 +158,8 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         switch (answer.Request.Change)
         {
-            case CibChange.RecordResult result:
-                _results.OnAnswer(result, answer);
+            case CibChange.RecordResult or CibChange.RecordNotRunning:
+                _results.OnAnswer(answer);
                 break;
             case CibChange.ReportNode or CibChange.RecordIntent:
                 if (answer.Outcome is not ChangeOutcome.Ok && answer.Request.RequestId == _reportId)
@@ -242,7 +246,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             // intents are out of date.
             case CibChange.RecordIntent intent when committed.Epoch == epoch && _stopReason.Length == 0
                 && _leave is not { IsClosed: true }:
-                var own = intent.Operations.Where(operation => operation.Node == _self).ToList();
+                var own = intent.OperationsOn(_self).ToList();
                 var isAwaited = own.Exists(operation => operation.Entry.Operation != OperationName.Monitor);
                 ExpectArrivals(intent);
                 own.ForEach(operation => Begin(operation, isAwaited));
@@ -250,6 +254,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case CibChange.RecordResult { Entry.Interval.Ticks: 0 } result when result.Node == _self:
                 // If a new epoch repeated the result after a cleanup, it would count again.
                 _results.Remove(result.Entry.TransitionKey);
+                break;
+            case CibChange.RecordNotRunning batch when batch.Node == _self:
+                batch.Probes.ToList().ForEach(probe => _results.Remove(probe.Key));
                 break;
             case CibChange.ForgetHistory forget when forget.Node == _self:
                 _recurring.Cancel(recurring => recurring.Intent.ResourceId == forget.ResourceId
@@ -420,7 +427,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _log.Info(
                 $"{ResultRules.Describe(intent)}: {ResultRules.ExitText(result.ExitCode)}"
                 + $"{(result.ExitReason.Length > 0 ? $" ({result.ExitReason})" : "")} after {result.Took.TotalMilliseconds:0} ms");
-            _results.Submit(intent, change);
+            SubmitResult(intent, change);
             _recurring.TwinsOfStopped(intent).ForEach(MonitorNow);
         }
 
@@ -450,35 +457,5 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _recurring.RunAfter(recurring.Intent, TimeSpan.Zero);
             }
         }
-    }
-
-    // Records the result of a recurring monitor if it differs from the previous one, and schedules the next run.
-    private void OnRecurringResult(OperationIntent intent, CibChange.RecordResult change)
-    {
-        if (_recurring.FindByIntent(intent) is not { } recurring)
-        {
-            // The monitor was canceled while it ran, possibly because the cluster is already recovering from this
-            // failure. Record the failure anyway, so that it is counted.
-            if (!_recurring.ShouldDiscard(intent) && change.Failure is not null && _localCib is null
-                && _view is { IsActive: true })
-            {
-                _results.Submit(intent, change with { IsLate = true });
-            }
-
-            return;
-        }
-
-        if (!ResultRules.IsSame(recurring.Last, change.Entry))
-        {
-            change = change with { Entry = ResultRules.Distinguished(change.Entry, recurring.Last) };
-            recurring.Last = change.Entry;
-            _log.Info(
-                $"{intent.Entry.Operation} of {intent.ResourceId}: {ResultRules.ExitText(change.Entry.ExitCode)}"
-                + (change.Entry.ExitReason.Length > 0 ? $" ({change.Entry.ExitReason})" : ""));
-            _results.Submit(intent, change);
-        }
-
-        _recurring.RunAfter(intent, recurring.IsOutdated ? TimeSpan.Zero : intent.Entry.Interval);
-        recurring.IsOutdated = false;
     }
 }

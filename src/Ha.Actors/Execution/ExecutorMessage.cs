@@ -36,6 +36,9 @@ public abstract record ExecutorMessage
     internal sealed record Due(string Key) : ExecutorMessage;
 
     internal sealed record Tick : ExecutorMessage;
+
+    /// <summary>The results of probes have waited long enough for others.</summary>
+    internal sealed record ResultsDue : ExecutorMessage;
 }
 
 /// <summary>Published when the node has stopped all resources that it can stop after a stop request.</summary>

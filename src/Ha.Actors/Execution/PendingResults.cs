@@ -12,9 +12,11 @@ namespace Ha.Actors.Execution;
 /// a newer one. A delayed "not running" from a probe would hide the start after it, and the resource would start on a
 /// second node. Each proposal is therefore valid in one epoch only, results are proposed again in their original order,
 /// and a result that a newer one has superseded is dropped.</para>
+/// <para>Consecutive results of probes that found nothing share one entry, if all members can read it.</para>
 /// </remarks>
 internal sealed class PendingResults(
-    IActorRef replica, TimeSpan deadline, Func<ReplicaView?> view, Func<string> incarnation, Func<long> nextSerial)
+    IActorRef replica, TimeSpan deadline, Func<ReplicaView?> view, Func<string> incarnation, Func<long> nextSerial,
+    Func<Cib, bool> mayBatch)
 {
     /// <summary>The results that are not committed yet, by operation ID.</summary>
     private readonly Dictionary<string, PendingResult> _results = new(StringComparer.Ordinal);
@@ -29,6 +31,12 @@ internal sealed class PendingResults(
 
     public void Clear() => _results.Clear();
 
+    /// <summary>True if the result can share an entry with others.</summary>
+    public bool CanBatch(CibChange.RecordResult change) =>
+        ResultRules.IsNotRunningProbe(change) && view() is { } current && mayBatch(current.Cib);
+
+    /// <summary>Proposes a result. One that can share an entry waits for <see cref="ProposeHeld"/>, or for a later
+    /// result of its resource.</summary>
     public void Submit(OperationIntent intent, CibChange.RecordResult change)
     {
         foreach (var (operationId, _) in _results.Where(older => Supersedes(change, older.Value.Change)).ToList())
@@ -36,7 +44,11 @@ internal sealed class PendingResults(
             _results.Remove(operationId);
         }
 
-        Send(new PendingResult(intent.Id, change, nextSerial(), RequestId: ""));
+        _results[intent.Id] = new PendingResult(intent.Id, change, nextSerial(), RequestId: "");
+        if (!CanBatch(change))
+        {
+            Send(_results.Values.Where(one => one.RequestId.Length == 0 && one.Change.ResourceId == change.ResourceId));
+        }
     }
 
     // The CIB accepts a non-recurring operation only if no other one of the resource is pending. The older result was
@@ -45,41 +57,49 @@ internal sealed class PendingResults(
         newer.Entry is { Interval.Ticks: 0, Operation: not OperationName.Notify }
         && older.Entry.Interval == TimeSpan.Zero && older.ResourceId == newer.ResourceId;
 
-    public void ProposeAgain() => _results.Values.OrderBy(result => result.Serial).ToList().ForEach(Send);
+    public void ProposeHeld() => Send(_results.Values.Where(result => result.RequestId.Length == 0));
 
-    private void Send(PendingResult result)
-    {
-        if (view() is { Epoch: EpochState.Active active } current)
-        {
-            result = result with { RequestId = $"{incarnation()}-r-{result.OperationId}-{nextSerial()}" };
-            replica.Tell(new ReplicaMessage.Propose(
-                result.RequestId, current.Self, result.Change, current.Scaled(deadline))
-            {
-                OnlyInEpoch = active.Number,
-            });
-        }
-
-        _results[result.OperationId] = result;
-    }
+    public void ProposeAgain() => Send(_results.Values);
 
     /// <summary>Forgets a result once it is committed or definitely rejected, and otherwise proposes it
     /// again.</summary>
-    public void OnAnswer(CibChange.RecordResult answered, ChangeAnswer answer)
+    public void OnAnswer(ChangeAnswer answer)
     {
         // All runs of a recurring monitor share an operation ID, so the pending result may be that of a later run.
-        if (!_results.TryGetValue(answered.Entry.TransitionKey, out var result) || result.Change != answered)
+        var answered = OperationResults.Of(answer.Request.Change)
+            .Select(result => _results.GetValueOrDefault(result.Entry.TransitionKey)).OfType<PendingResult>()
+            .Where(result => result.Change.Entry.IsProbe || result.Change == answer.Request.Change).ToList();
+        if (answer.Outcome is ChangeOutcome.Ok
+            || (answer.Outcome is ChangeOutcome.Fail { IsLate: false } && view() is { IsActive: true }))
+        {
+            answered.ForEach(result => _results.Remove(result.OperationId));
+            return;
+        }
+
+        Send(answered.Where(result => result.RequestId == answer.Request.RequestId));
+    }
+
+    private void Send(IEnumerable<PendingResult> results)
+    {
+        if (view() is not { Epoch: EpochState.Active active } current)
         {
             return;
         }
 
-        if (answer.Outcome is ChangeOutcome.Ok
-            || (answer.Outcome is ChangeOutcome.Fail { IsLate: false } && view() is { IsActive: true }))
+        var unsent = results.OrderBy(result => result.Serial).ToList();
+        while (unsent.Count > 0)
         {
-            _results.Remove(result.OperationId);
-        }
-        else if (answer.Request.RequestId == result.RequestId)
-        {
-            Send(result);
+            var batch = unsent.Select(result => result.Change).TakeWhile(CanBatch).ToList();
+            var sent = unsent.GetRange(0, Math.Max(1, batch.Count));
+            unsent.RemoveRange(0, sent.Count);
+
+            var requestId = $"{incarnation()}-r-{sent[0].OperationId}-{nextSerial()}";
+            CibChange change = batch.Count > 0 ? ResultRules.BatchOf(batch) : sent[0].Change;
+            sent.ForEach(result => _results[result.OperationId] = result with { RequestId = requestId });
+            replica.Tell(new ReplicaMessage.Propose(requestId, current.Self, change, current.Scaled(deadline))
+            {
+                OnlyInEpoch = active.Number,
+            });
         }
     }
 

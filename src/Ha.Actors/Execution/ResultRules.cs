@@ -52,7 +52,7 @@ public static class ResultRules
 
         // A failed probe does not count as a resource failure, unless it reports OCF_ERR_CONFIGURED, which means that
         // no node can run the resource as configured.
-        var failure = failed && (!IsProbe(intent.Entry) || result.ExitCode == OcfExit.Misconfigured)
+        var failure = failed && (!intent.Entry.IsProbe || result.ExitCode == OcfExit.Misconfigured)
             && intent.Entry.Operation != OperationName.Notify
             ? new OperationFailure(intent.Entry.Operation == OperationName.Stop
                 || (intent.Entry.Operation == OperationName.Start && isStartFailureFatal))
@@ -80,8 +80,7 @@ public static class ResultRules
     /// <param name="resourceId">The resource or clone instance.</param>
     /// <param name="operationId">The operation's <see cref="HistoryEntry.TransitionKey"/>.</param>
     public static long IntendedAt(Cib? cib, string node, string resourceId, string operationId) =>
-        cib?.Status.Find(node)?.History
-            .FirstOrDefault(history => history.ResourceId == resourceId)?.Entries
+        cib?.Status.Find(node)?.HistoryOf(resourceId)?.Entries
             .FirstOrDefault(entry => entry.TransitionKey == operationId)?.IntendedAt ?? 0;
 
     /// <summary>Returns true if the agent did not finish or returned an exit code that is not expected for the
@@ -95,8 +94,8 @@ public static class ResultRules
             return true;
         }
 
-        return IsProbe(entry) ? code is not (0 or OcfExit.NotRunning or OcfExit.RunningPromoted) : code != Expected(
-            entry);
+        return entry.IsProbe
+            ? code is not (0 or OcfExit.NotRunning or OcfExit.RunningPromoted) : code != Expected(entry);
     }
 
     /// <summary>Returns true if a recurring result equals the previous one and need not be recorded. For a degraded
@@ -111,7 +110,18 @@ public static class ResultRules
         before?.LastRun == now.LastRun && before.ExecTimeMs >= now.ExecTimeMs
             ? now with { ExecTimeMs = before.ExecTimeMs + 1 } : now;
 
-    private static bool IsProbe(HistoryEntry entry) => entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 };
+    /// <summary>True for the result of a probe that found its resource stopped.</summary>
+    public static bool IsNotRunningProbe(CibChange.RecordResult result) =>
+        result.Entry is { IsProbe: true, Status: OperationStatus.Done, ExitCode: OcfExit.NotRunning };
+
+    /// <summary>Returns one change for results of one node for which <see cref="IsNotRunningProbe"/> holds.</summary>
+    public static CibChange.RecordNotRunning BatchOf(IReadOnlyList<CibChange.RecordResult> results)
+    {
+        var probes = results.Select(result => new NotRunningProbe(
+            result.ResourceId, result.Entry.TransitionKey, result.Entry.ExecTimeMs,
+            result.Entry.ExitReason.Length > 0 ? result.Entry.ExitReason : null));
+        return new CibChange.RecordNotRunning(results[0].Node, [.. probes], results[^1].At);
+    }
 
     /// <summary>Returns the expected exit code from the operation's transition key, or 0 if the key has none.</summary>
     public static int Expected(HistoryEntry entry)

@@ -4,6 +4,7 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
@@ -89,10 +90,11 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
         StartDueRounds();
     }
 
-    // Operations and transient attributes are most of the log, and affect neither the members nor the devices.
+    // Operations, transient attributes and records are most of the log, and affect neither members nor devices.
     private static bool IsRelevant(ReplicaEvent.StateChanged changed) =>
-        changed.Changes.IsEmpty || changed.Changes.Any(committed => committed.Change
-            is not (CibChange.RecordIntent or CibChange.RecordResult or CibChange.SetAttribute { IsPermanent: false }));
+        changed.Changes.IsEmpty || changed.Changes.Any(committed => !OperationResults.IsIntentOrResult(committed.Change)
+            && committed.Change is not CibChange.SetAttribute { IsPermanent: false }
+            && !(committed.Change is CibChange.SetProperty set && JsonRecords.Includes(set.Name)));
 
     private void UpdateRecords(ReplicaView view, Configuration? before)
     {

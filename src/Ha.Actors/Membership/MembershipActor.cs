@@ -56,7 +56,7 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
             case ReplicaEvent.StateChanged changed:
                 // Operation results are most of the log and cannot affect the members.
                 var isRelevant = changed.Changes.IsEmpty || changed.Changes.Any(committed =>
-                    committed.Change is not (CibChange.RecordIntent or CibChange.RecordResult));
+                    !OperationResults.IsIntentOrResult(committed.Change));
                 _view = changed.View;
                 if (isRelevant)
                 {

@@ -14,12 +14,18 @@ public static class EngineTiming
     private static readonly TimeSpan s_baseDetectionTime = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan s_shortestSuspicion = TimeSpan.FromMilliseconds(800);
+    private static readonly TimeSpan s_heartbeatPerNode = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan s_shortestStallLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns how long a peer may be silent before its fence device is asked whether it is powered
     /// off.</summary>
     public static TimeSpan SuspectAfter(TimeSpan heartbeat, int nodes) =>
-        Longer(s_shortestSuspicion, heartbeat * 3) * SizeFactor(nodes);
+        Longer(s_shortestSuspicion * SizeFactor(nodes), heartbeat * 3);
+
+    /// <summary>Returns the interval at which heartbeats are sent. In a large cluster it grows, so that a node sends
+    /// about 40 a second, but only while eight of them fit into lost-after.</summary>
+    public static TimeSpan HeartbeatInterval(TimeSpan configured, TimeSpan lostAfter, int nodes) =>
+        nodes <= SmallCluster ? configured : Longer(configured, Shorter(s_heartbeatPerNode * nodes, lostAfter / 8));
 
     /// <summary>Returns how long a daemon may hang on a host whose kernel answers before that host counts as failed
     /// too, because its resources may be hung as well.</summary>

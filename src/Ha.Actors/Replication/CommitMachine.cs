@@ -359,7 +359,10 @@ internal static class CommitMachine
 
             log = log.Commit(change!);
             changes.Add(new CommittedChange(
-                entry.Epoch, index, entry.RequestId, entry.Principal, change!, log.Refusals.GetValueOrDefault(index, "")));
+                entry.Epoch, index, entry.RequestId, entry.Principal, change!, log.Refusals.GetValueOrDefault(index, ""))
+            {
+                Encoded = entry.Change,
+            });
             if (change is CibChange.CheckDigest || CommitRules.IsDigestDue(step.Config, log))
             {
                 compared = new DigestPoint(

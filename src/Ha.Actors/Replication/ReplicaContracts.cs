@@ -106,7 +106,11 @@ public sealed record ReplicaView(
 /// <param name="Change">The change.</param>
 /// <param name="Refusal">The reason why the change was rejected when it was applied; empty if it took effect.</param>
 public sealed record CommittedChange(
-    long Epoch, long Index, string RequestId, string Principal, CibChange Change, string Refusal);
+    long Epoch, long Index, string RequestId, string Principal, CibChange Change, string Refusal)
+{
+    /// <summary>The change as the log stores it; empty if unknown.</summary>
+    public ReadOnlyMemory<byte> Encoded { get; init; }
+}
 
 /// <summary>The outcome of a proposed change.</summary>
 public abstract record ChangeOutcome

@@ -14,7 +14,9 @@ public static class LimitStage
     /// <summary>Returns the operations without the probes that exceed the limit, in their original order.</summary>
     internal static List<GraphAction> WithinProbeLimit(List<GraphAction> operations, PendingWork pending)
     {
-        var probes = new Dictionary<string, int>(pending.Probes, StringComparer.Ordinal);
+        // A node gets more probes only when half of its limit is free, so that many share each log entry.
+        var probes = pending.Probes.ToDictionary(
+            node => node.Key, node => node.Value > MaxProbesPerNode / 2 ? MaxProbesPerNode : node.Value);
         return [.. operations.Where(operation => operation is not { Task: OperationName.Monitor, Interval.Ticks: 0 }
             || (probes[operation.Node] = probes.GetValueOrDefault(operation.Node) + 1) <= MaxProbesPerNode)];
     }

@@ -32,9 +32,6 @@ public sealed record RunningTransition
         action is { Kind: ActionKind.Operation, Hold: "", Task: not (OperationName.Monitor or OperationName.Notify) }
         && !Begun.Contains(action.Id)) && Running.Values.Any(id => Graph.Actions[id].Interval == TimeSpan.Zero);
 
-    /// <summary>True if the last batch left out ready probes because there were too many.</summary>
-    internal bool HasBacklog { get; init; }
-
     /// <summary>True if something happened that the graph does not expect.</summary>
     internal bool IsAborted { get; init; }
 
@@ -78,11 +75,10 @@ public sealed record RunningTransition
         return change switch
         {
             _ when isRefused => next,
-            CibChange.RecordIntent intent when intent.Operations.All(one => Running.ContainsKey(one.Id)) => next,
+            CibChange.RecordIntent intent when intent.AllOperations().All(one => Running.ContainsKey(one.Id)) => next,
             CibChange.RequestFencing request when Running.ContainsKey(request.Record.Id) => next,
-            CibChange.RecordResult { IsLate: false } result when Running.TryGetValue(
-                result.Entry.TransitionKey, out var id) =>
-                next.Finish(result.Entry.TransitionKey, IsExpected(Graph.Actions[id], result)),
+            CibChange.RecordResult or CibChange.RecordNotRunning =>
+                OperationResults.Of(change).Aggregate(next, (state, result) => state.Finish(result)),
             CibChange.RecordFencing result when Running.ContainsKey(result.RequestId) =>
                 next.Finish(result.RequestId, result.State == FencingState.Succeeded),
 
@@ -156,6 +152,10 @@ public sealed record RunningTransition
         && PolicyEngine.HaveSameOptions(PlannedFor, configuration)
         && Graph.Actions.Any(action => !Done.Contains(action.Id)
             && action is { Kind: ActionKind.Operation, Task: not (OperationName.Monitor or OperationName.Notify) });
+
+    private RunningTransition Finish(CibChange.RecordResult result) =>
+        !result.IsLate && Running.TryGetValue(result.Entry.TransitionKey, out var id)
+            ? Finish(result.Entry.TransitionKey, IsExpected(Graph.Actions[id], result)) : Abort();
 
     private RunningTransition Finish(string id, bool isExpected)
     {

@@ -77,9 +77,11 @@ public static class TransitionMachine
 
         // No later plan repeats the probes after maintenance mode, so no limit may hold one back.
         var operations = OnePerResource(ready);
-        var probed = resumed is null ? LimitStage.WithinProbeLimit(operations, pending) : operations;
-        running = running with { HasBacklog = probed.Count < operations.Count };
-        operations = resumed is null ? LimitStage.Within(probed, running.Graph, cib) : operations;
+        if (resumed is null)
+        {
+            operations = LimitStage.Within(LimitStage.WithinProbeLimit(operations, pending), running.Graph, cib);
+        }
+
         AddOperations(changes, operations, cib, (transition, index, now), ref running);
         var changesAgent = operations.Exists(
             action => action.Task == OperationName.Stop && AgentOf(action, cib) != action.Agent);
@@ -141,7 +143,7 @@ public static class TransitionMachine
     private static AgentName AgentOf(GraphAction action, Cib cib) =>
         action is not ({ Task: OperationName.Start } or { Task: OperationName.Monitor, Interval.Ticks: 0 })
         && cib.Status.Find(action.Task == OperationName.MigrateFrom ? action.Meta["migrate_source"] : action.Node)
-            ?.History.FirstOrDefault(one => one.ResourceId == action.ResourceId) is { } history
+            ?.HistoryOf(action.ResourceId) is { } history
         && history.Agent != action.Agent
         && (action.Task == OperationName.Stop || ActivityChecks.Of(history) != Activity.Stopped)
             ? history.Agent : action.Agent!;

@@ -96,7 +96,7 @@ internal sealed class ProcedureActor(IActorRef node, ProcedurePorts ports) : Unt
 
         // Operations are most of the log, and start no procedure.
         if (!_isBusy && (changed.Changes.IsEmpty
-            || changed.Changes.Any(one => one.Change is not (CibChange.RecordIntent or CibChange.RecordResult))))
+            || changed.Changes.Any(one => !OperationResults.IsIntentOrResult(one.Change))))
         {
             CheckAfter(s_afterProgress);
         }

@@ -30,6 +30,9 @@ internal static class FeatureLevels
     /// <summary>The first level with checks and readiness.</summary>
     public const int Checks = 3;
 
+    /// <summary>The first level with compact log entries for probes.</summary>
+    public const int ProbeBatches = 3;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 

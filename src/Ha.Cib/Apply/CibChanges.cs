@@ -46,6 +46,7 @@ public static class CibChanges
         CibChange.LeaveNode leave => MembershipApply.Leave(cib, leave),
         CibChange.RecordIntent intent => OperationApply.RecordIntent(cib, intent),
         CibChange.RecordResult result => OperationApply.RecordResult(cib, result),
+        CibChange.RecordNotRunning batch => ProbeApply.RecordNotRunning(cib, batch),
         CibChange.TakeRole take => RoleApply.Take(cib, take),
         CibChange.ForgetHistory forget => OperationApply.Forget(cib, forget),
         CibChange.ForgetFailures forget => OperationApply.ForgetFailures(cib, forget),

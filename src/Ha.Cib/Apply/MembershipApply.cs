@@ -148,15 +148,14 @@ internal static class MembershipApply
     /// <summary>Drops the pending entries that the node's <c>ReportNode</c> change does not list, although the node
     /// already had their intents. They will never run.</summary>
     private static ValueList<ResourceHistory> WithoutAbandoned(
-        ValueList<ResourceHistory> history, CibChange.ReportNode report) =>
-        history
-            .Select(resource => resource with
-            {
-                Entries = resource.Entries
-                    .Where(entry => entry.Status != OperationStatus.Pending || entry.IntendedAt > report.Known
-                        || report.RunningOperations.Contains(entry.TransitionKey))
-                    .ToValueList(),
-            })
-            .Where(resource => !resource.Entries.IsEmpty)
+        ValueList<ResourceHistory> history, CibChange.ReportNode report)
+    {
+        var listed = report.RunningOperations.ToHashSet(StringComparer.Ordinal);
+        Func<HistoryEntry, bool> isKept = entry => entry.Status != OperationStatus.Pending
+            || entry.IntendedAt > report.Known || listed.Contains(entry.TransitionKey);
+        return history
+            .Select(one => one.Entries.All(isKept) ? one : one with { Entries = [.. one.Entries.Where(isKept)] })
+            .Where(one => !one.Entries.IsEmpty)
             .ToValueList();
+    }
 }

@@ -9,7 +9,7 @@ internal static class OperationApply
     public static ApplyResult RecordIntent(Cib cib, CibChange.RecordIntent intent)
     {
         var status = cib.Status;
-        foreach (var operation in intent.Operations)
+        foreach (var operation in intent.AllOperations())
         {
             if (status.Find(operation.Node) is not { } state)
             {

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -13,15 +12,14 @@ public static class CheckAttributes
     private const int MaxFiles = 32;
 
     private static readonly string[] s_names = [Check, Files];
-    private static readonly ConditionalWeakTable<Configuration, StrongBox<ValueMap<ServiceCheck>>> s_checks = [];
+    private static readonly ResourceCache<ValueMap<ServiceCheck>> s_checks = new(Collect);
 
     /// <summary>Returns the enabled checks, by the IDs of their primitives.</summary>
-    public static ValueMap<ServiceCheck> Of(Configuration configuration) =>
-        s_checks.GetValue(configuration, static one => new(Collect(one))).Value;
+    public static ValueMap<ServiceCheck> Of(Configuration configuration) => s_checks.Of(configuration);
 
     /// <summary>Returns the listed files of a primitive that its template has completed.</summary>
-    public static ValueList<string> FilesOf(Primitive primitive) =>
-        ScopeOf(primitive).Texts(Files).Where(IsAbsolute).Take(MaxFiles).ToValueList();
+    public static ValueList<string> FilesOf(Primitive primitive) => primitive.Meta.FindFirst(Files) is null
+        ? [] : ScopeOf(primitive).Texts(Files).Where(IsAbsolute).Take(MaxFiles).ToValueList();
 
     /// <summary>Validates both settings of a resource in a file, and returns their attributes.</summary>
     internal static IEnumerable<NameValue> Read(FileScope resource)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -13,7 +12,7 @@ namespace Ha.InformationBase.Checks;
 /// <param name="IsBalancer">True for a load balancer.</param>
 public sealed record ServiceEndpoint(string Resource, string AddressResource, ServiceCheck Check, bool IsBalancer)
 {
-    private static readonly ConditionalWeakTable<Configuration, StrongBox<ValueMap<ServiceEndpoint>>> s_all = [];
+    private static readonly ResourceCache<ValueMap<ServiceEndpoint>> s_all = new(Collect);
 
     /// <summary>True if other nodes run the check too.</summary>
     public bool IsRemote => Check is { IsRemote: true, Command.IsEmpty: true };
@@ -23,8 +22,7 @@ public sealed record ServiceEndpoint(string Resource, string AddressResource, Se
 
     /// <summary>Returns the endpoints by resource. A cloned address gives none, because every node may have
     /// it.</summary>
-    public static ValueMap<ServiceEndpoint> AllOf(Configuration configuration) =>
-        s_all.GetValue(configuration, static one => new(Collect(one))).Value;
+    public static ValueMap<ServiceEndpoint> AllOf(Configuration configuration) => s_all.Of(configuration);
 
     private static ValueMap<ServiceEndpoint> Collect(Configuration configuration)
     {

@@ -53,8 +53,19 @@ public abstract record CibChange
 
     /// <summary>The coordinator's intent to run operations. It adds a pending entry to each target node's history, and
     /// the node may start the operation once it is committed.</summary>
-    public sealed record RecordIntent(
-        string TransitionId, ValueList<OperationIntent> Operations, long At) : CibChange;
+    public sealed record RecordIntent(string TransitionId, ValueList<OperationIntent> Operations, long At) : CibChange
+    {
+        /// <summary>Probes in addition to <see cref="Operations"/>. They need feature level 3.</summary>
+        public ValueList<ProbeGroup> Probes { get; init; }
+
+        /// <summary>Returns the operations and the probes.</summary>
+        public IEnumerable<OperationIntent> AllOperations() =>
+            Operations.Concat(Probes.SelectMany(group => group.Operations()));
+
+        /// <summary>Returns the operations and the probes of one node.</summary>
+        public IEnumerable<OperationIntent> OperationsOn(string node) => Operations.Where(one => one.Node == node)
+            .Concat(Probes.Where(group => group.First.Node == node).SelectMany(group => group.Operations()));
+    }
 
     /// <summary>Records the result of an operation.</summary>
     public sealed record RecordResult(
@@ -65,6 +76,10 @@ public abstract record CibChange
         /// not added to the history again.</summary>
         public bool IsLate { get; init; }
     }
+
+    /// <summary>Records that probes found their resources stopped on one node. A large cluster has thousands of such
+    /// results, so the entry has only what the pending history entries lack. It needs feature level 3.</summary>
+    public sealed record RecordNotRunning(string Node, ValueList<NotRunningProbe> Probes, long At) : CibChange;
 
     /// <summary>Records that a virtual router instance became active through a VRRP election, without an intent from
     /// the coordinator. That instance is marked as promoted, and any other promoted instance as demoted.</summary>
@@ -170,6 +185,24 @@ public sealed record OperationIntent
 
     /// <summary>The CRM_meta_* variables that are passed to the agent, without that prefix.</summary>
     public ValueMap<string> Meta { get; init; }
+}
+
+/// <summary>A probe that found its resource stopped.</summary>
+/// <param name="Key">The probe's transition key.</param>
+/// <param name="Reason">The agent's exit reason, or null.</param>
+public sealed record NotRunningProbe(string ResourceId, string Key, long ExecTimeMs, string? Reason)
+{
+    /// <summary>Returns the result for the probe's pending entry, at a time in Unix seconds.</summary>
+    public HistoryEntry Complete(HistoryEntry pending, long at) => pending with
+    {
+        Status = OperationStatus.Done,
+        ExitCode = OcfExit.NotRunning,
+        ExitReason = Reason ?? "",
+        ExecTimeMs = ExecTimeMs,
+        LastChange = at,
+        LastRun = at,
+        IntendedAt = 0,
+    };
 }
 
 /// <summary>Marks a result as a failure that raises the fail count.</summary>

@@ -61,25 +61,21 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
         return (JsonConverter)Activator.CreateInstance(definition.MakeGenericType(element))!;
     }
 
+    // A nested call of JsonSerializer would scan the value once more for each level.
+    private static JsonConverter<T> ConverterOf<T>(JsonSerializerOptions options) =>
+        (JsonConverter<T>)options.GetTypeInfo(typeof(T)).Converter;
+
     private sealed class ListConverter<T> : JsonConverter<ValueList<T>>
     {
         public override ValueList<T> Read(ref Utf8JsonReader reader, Type typeToConvert,
             JsonSerializerOptions options) =>
-            JsonSerializer.Deserialize<T[]>(ref reader, options) is { } items
+            ConverterOf<T[]>(options).Read(ref reader, typeof(T[]), options) is { } items
                 && !Array.Exists(items, item => item is null)
                 ? new(items)
                 : throw new JsonException("a JSON array is null or contains a null item");
 
-        public override void Write(Utf8JsonWriter writer, ValueList<T> value, JsonSerializerOptions options)
-        {
-            writer.WriteStartArray();
-            foreach (var item in value)
-            {
-                JsonSerializer.Serialize(writer, item, options);
-            }
-
-            writer.WriteEndArray();
-        }
+        public override void Write(Utf8JsonWriter writer, ValueList<T> value, JsonSerializerOptions options) =>
+            ConverterOf<T[]>(options).Write(writer, value.AsSpan().ToArray(), options);
     }
 
     private sealed class MapConverter<T> : JsonConverter<ValueMap<T>>
@@ -98,7 +94,7 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
                 reader.Read();
                 entries.Add(new KeyValuePair<string, T>(
                     name,
-                    JsonSerializer.Deserialize<T>(ref reader, options)
+                    ConverterOf<T>(options).Read(ref reader, typeof(T), options)
                         ?? throw new JsonException($"the JSON field '{name}' is null")));
             }
 

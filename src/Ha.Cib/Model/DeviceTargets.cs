@@ -3,9 +3,13 @@ namespace Ha.InformationBase.Model;
 /// <summary>Determines which fence devices are enabled, and which nodes each one lists as its targets.</summary>
 public static class DeviceTargets
 {
+    private static readonly ResourceCache<List<Primitive>> s_enabled = new(one => [.. FindEnabled(one)]);
+
     /// <summary>Returns all fence devices, including those in groups, whose <c>target-role</c> is not
     /// Stopped.</summary>
-    public static IEnumerable<Primitive> Enabled(Configuration configuration) =>
+    public static IEnumerable<Primitive> Enabled(Configuration configuration) => s_enabled.Of(configuration);
+
+    private static IEnumerable<Primitive> FindEnabled(Configuration configuration) =>
         configuration.Resources
             .SelectMany(resource => resource is Group group ? group.Members : (IEnumerable<Resource>)[resource])
             .OfType<Primitive>()

@@ -21,8 +21,12 @@ internal readonly struct HistoryIndex : IEquatable<HistoryIndex>
         state.Index._histories.AsSpan() == state.History.AsSpan() ? state.Index : Scan(state.History);
 
     public ResourceHistory? Find(string resourceId) =>
-        IsIrregular ? _histories.FirstOrDefault(history => history.ResourceId == resourceId)
-        : PositionOf(resourceId) is >= 0 and var at ? _histories[at] : null;
+        PositionOf(resourceId) is >= 0 and var at ? _histories[at] : null;
+
+    /// <summary>Returns the position of a resource's history, or a negative number if it has none.</summary>
+    public int PositionOf(string resourceId) => IsIrregular
+        ? _histories.ToList().FindIndex(history => history.ResourceId == resourceId)
+        : _histories.AsSpan().BinarySearch(new ById(resourceId));
 
     /// <summary>Returns the state with one resource's history added or replaced, or removed if it has no
     /// entries.</summary>
@@ -43,6 +47,10 @@ internal readonly struct HistoryIndex : IEquatable<HistoryIndex>
             Index = mayHaveDropped ? Scan(next) : new HistoryIndex(next, false, Max(LastCallId, after)),
         };
     }
+
+    /// <summary>Returns the state with new, non-empty histories for the same resources.</summary>
+    public NodeState With(NodeState state, ValueList<ResourceHistory> histories, int? lastCallId) =>
+        state with { History = histories, Index = new HistoryIndex(histories, IsIrregular, lastCallId) };
 
     public bool Equals(HistoryIndex other) => true;
 
@@ -75,8 +83,6 @@ internal readonly struct HistoryIndex : IEquatable<HistoryIndex>
     }
 
     private static int? Max(int? one, int? other) => one is null || other > one ? other : one;
-
-    private int PositionOf(string resourceId) => _histories.AsSpan().BinarySearch(new ById(resourceId));
 
     private readonly record struct ById(string Id) : IComparable<ResourceHistory>
     {

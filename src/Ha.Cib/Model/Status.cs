@@ -315,6 +315,9 @@ public sealed record HistoryEntry
 
     /// <summary>The backing value of <see cref="TransitionMagic"/>.</summary>
     internal TransitionKeyValue Magic { get; init; }
+
+    /// <summary>True for a monitor that runs once, to find the resource's state.</summary>
+    public bool IsProbe => Interval == TimeSpan.Zero && Operation == OperationName.Monitor;
 }
 
 /// <summary>The state of a ticket, which authorizes one site of a multi-site cluster to run certain

@@ -25,6 +25,9 @@ public readonly struct ValueList<T> : IReadOnlyList<T>, IEquatable<ValueList<T>>
     /// <inheritdoc/>
     public T this[int index] => Items[index];
 
+    /// <summary>An object that all copies of this list share, as a key for caches.</summary>
+    internal object Identity => Items;
+
     private T[] Items => _items ?? [];
 
     /// <summary>Returns the elements without copying them.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Readiness;
@@ -7,7 +6,7 @@ namespace Ha.InformationBase.Readiness;
 /// of its own, because services that follow the same clone are independent of each other.</summary>
 public sealed class ServiceSet
 {
-    private static readonly ConditionalWeakTable<Configuration, Index> s_indexes = [];
+    private static readonly ResourceCache<Index> s_indexes = new(Build);
 
     /// <summary>The top-level resources.</summary>
     public required ValueList<Resource> Tops { get; init; }
@@ -28,12 +27,11 @@ public sealed class ServiceSet
     public IEnumerable<string> Needs => Members.Concat(Balancers).Select(one => one.Id);
 
     /// <summary>Returns all sets in configuration order. Fence devices are in none.</summary>
-    public static IReadOnlyList<ServiceSet> AllOf(Configuration configuration) =>
-        s_indexes.GetValue(configuration, Build).Sets;
+    public static IReadOnlyList<ServiceSet> AllOf(Configuration configuration) => s_indexes.Of(configuration).Sets;
 
     /// <summary>Returns the set of a primitive, group or clone, or null.</summary>
     public static ServiceSet? Of(Configuration configuration, string resource) =>
-        s_indexes.GetValue(configuration, Build).ById[InstanceId.ResourceOf(resource)].FirstOrDefault();
+        s_indexes.Of(configuration).ById[InstanceId.ResourceOf(resource)].FirstOrDefault();
 
     /// <summary>True if a resource must run with a promotable clone. A shutdown lock would keep it from following the
     /// promoted role.</summary>

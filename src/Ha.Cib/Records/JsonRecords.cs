@@ -31,8 +31,7 @@ public static class JsonRecords
     [
         .. from set in configuration.Properties
            where set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
-           from pair in set.Values
-           where pair.Name.StartsWith(prefix, StringComparison.Ordinal)
+           from pair in set.Values.Where(pair => pair.Name.StartsWith(prefix, StringComparison.Ordinal))
            let record = parse(pair.Value)
            where record is not null && nameOf(record) == pair.Name
            select record,

@@ -219,6 +219,9 @@ internal sealed class PeerConnection(
 
             var listening = Listen(stream, daemon, path.Cancel);
             var first = await Task.WhenAny(path.Write(stream), listening);
+
+            // A write can fail inside Send, which holds the lock, so the cleanup must run on another thread.
+            await Task.Yield();
             isClosedByPeer = first is { IsFaulted: true, Exception.InnerException: { } fault }
                 ? Handshake.IsClosedByPeer(fault) : first.IsCompletedSuccessfully;
             isOrderly = first == listening && first.IsCompletedSuccessfully;
@@ -267,8 +270,9 @@ internal sealed class PeerConnection(
 
     private sealed class SendQueue(IPEndPoint address, CancellationTokenSource ended) : IDisposable
     {
+        // The sender writes to the non-blocking socket itself. Waking another thread would cost more than the write.
         private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
-            new UnboundedChannelOptions { SingleReader = true });
+            new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
         private long _waiting;
 

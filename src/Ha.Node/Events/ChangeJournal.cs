@@ -42,7 +42,7 @@ internal sealed class ChangeJournal
             foreach (var committed in changes)
             {
                 var happened = _times.Of(committed.Change, at, clockOffset);
-                _steps.Enqueue(new Step(committed.Index * 2, happened, committed.Change, null));
+                _steps.Enqueue(new Step(committed.Index * 2, happened, committed, null));
             }
 
             _last = view.CommitIndex;
@@ -77,17 +77,24 @@ internal sealed class ChangeJournal
                 Number = step.Number,
                 At = step.At,
                 IsWhole = step.Snapshot is not null,
-                Content = HistoryCompression.Compress(
-                    step.Snapshot is { } whole ? CibCodec.Encode(whole) : CibCodec.Encode(step.Change!)),
+                Content = HistoryCompression.Compress(step.Encode().Span),
             }),
         ];
     }
 
     // A large CIB is stored less often, so that the cost per change stays about constant.
     private static int SnapshotInterval(Cib cib) =>
-        Math.Clamp(cib.Status.CountHistories() / 4, ChangesBetweenSnapshots, Limit / 2);
+        Math.Clamp(cib.Status.CountHistories() / 2, ChangesBetweenSnapshots, Limit / 2);
 
     // One buffered record: either a change or a CIB snapshot. A change is numbered 2 * its log index, and a snapshot
     // taken after it 2 * index + 1.
-    private sealed record Step(long Number, DateTimeOffset At, CibChange? Change, Cib? Snapshot);
+    private sealed record Step(long Number, DateTimeOffset At, CommittedChange? Committed, Cib? Snapshot)
+    {
+        public ReadOnlyMemory<byte> Encode() => Committed switch
+        {
+            null => CibCodec.Encode(Snapshot!),
+            { Encoded.IsEmpty: true } => CibCodec.Encode(Committed.Change),
+            _ => Committed.Encoded,
+        };
+    }
 }

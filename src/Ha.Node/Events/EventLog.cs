@@ -73,6 +73,11 @@ internal sealed class EventLog
                     continue;
                 }
 
+                if (committed.Change is CibChange.ForgetHistory { OperationKey: null } forget)
+                {
+                    _lastResults.Remove((forget.Node, forget.ResourceId));
+                }
+
                 if (committed.Change is CibChange.RecordResult result && IsRepeated(result))
                 {
                     continue;

@@ -43,6 +43,7 @@ internal sealed class EventTimes
         CibChange.LeaveNode { At: var at } => at,
         CibChange.RecordIntent { At: var at } => at,
         CibChange.RecordResult { At: var at } => at,
+        CibChange.RecordNotRunning { At: var at } => at,
         CibChange.TakeRole { At: var at } => at,
         CibChange.RequestMove { At: var at } => at,
         CibChange.RecordFencing { At: var at } => at,

@@ -5,15 +5,11 @@ namespace Ha.Node.Events;
 /// <summary>Brotli compression for the CIB snapshots and changes in the history, which are highly repetitive.</summary>
 internal static class HistoryCompression
 {
-    public static byte[] Compress(byte[] content)
+    public static byte[] Compress(ReadOnlySpan<byte> content)
     {
-        using var bytes = new MemoryStream();
-        using (var packed = new BrotliStream(bytes, CompressionLevel.Fastest))
-        {
-            packed.Write(content);
-        }
-
-        return bytes.ToArray();
+        var packed = new byte[BrotliEncoder.GetMaxCompressedLength(content.Length)];
+        Must.Hold(BrotliEncoder.TryCompress(content, packed, out var length, quality: 1, window: 22));
+        return packed[..length];
     }
 
     /// <summary>Decompresses stored content.</summary>

@@ -41,10 +41,15 @@ internal sealed class StateTimes
             }
         }
 
-        _index = view.CommitIndex;
-        foreach (var committed in changes)
+        if (view.Cib.Revision != before.Revision)
         {
-            if (committed is { Refusal.Length: 0, Change: CibChange.RecordResult result })
+            ForgetRemoved(view.Cib.Configuration);
+        }
+
+        _index = view.CommitIndex;
+        foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+        {
+            foreach (var result in OperationResults.Of(committed.Change))
             {
                 Add(result.ResourceId, result.Node, result.Entry);
             }
@@ -54,9 +59,17 @@ internal sealed class StateTimes
     /// <summary>Stores the times of the configured resources for the next daemon.</summary>
     public void Save(Configuration configuration)
     {
+        ForgetRemoved(configuration);
+        _file.Save(() => _times.ToDictionary());
+    }
+
+    private void ForgetRemoved(Configuration configuration)
+    {
         var ids = configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => resource.Id).ToHashSet();
-        _file.Save(() => _times.Where(pair => ids.Contains(InstanceId.ResourceOf(pair.Key.Split(' ')[0])))
-            .ToDictionary());
+        foreach (var key in _times.Keys.Where(key => !ids.Contains(InstanceId.ResourceOf(key.Split(' ')[0]))))
+        {
+            _times.TryRemove(key, out _);
+        }
     }
 
     private void Add(string resource, string node, HistoryEntry entry)

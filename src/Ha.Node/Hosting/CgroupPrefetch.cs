@@ -36,6 +36,11 @@ internal sealed class CgroupPrefetch(ResourceCgroups groups, Func<ReplicaView> v
     /// Does not block.</summary>
     public void OnCommitted(ValueList<CommittedChange> changes)
     {
+        if (view().Cib.Status.CountHistories() > MaxPlanSize)
+        {
+            return;
+        }
+
         foreach (var change in changes.Select(one => one.Change).Where(CoordinatorRules.LeadsToOperations))
         {
             groups.KeepWarm();
@@ -59,7 +64,7 @@ internal sealed class CgroupPrefetch(ResourceCgroups groups, Func<ReplicaView> v
             await Task.Delay(s_quietPeriod, TimeProvider.System);
         }
 
-        if (latest.IsActive && latest.Cib.Status.Nodes.Sum(node => node.History.Count) <= MaxPlanSize)
+        if (latest.IsActive)
         {
             foreach (var resource in Of(PolicyEngine.Plan(latest.Cib, now(), withReasons: false), latest.Self))
             {

@@ -73,16 +73,17 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
             }
 
             _downtime.UpdateConfiguration(view.Cib.Configuration, now);
-            foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
+            foreach (var change in changes.Where(committed => committed.Refusal.Length == 0)
+                .SelectMany(committed => OperationResults.Of(committed.Change).DefaultIfEmpty(committed.Change)))
             {
-                _isOwnEpoch = committed.Change is CibChange.StartEpoch start
+                _isOwnEpoch = change is CibChange.StartEpoch start
                     ? EventOrigin.IsMemberOf(start, incarnation) : _isOwnEpoch;
                 if (_isOwnEpoch)
                 {
-                    Count(committed.Change, view.Cib.Status, now);
+                    Count(change, view.Cib.Status, now);
                 }
 
-                if (_downtime.Apply(committed.Change) is { } moved && _isOwnEpoch)
+                if (_downtime.Apply(change) is { } moved && _isOwnEpoch)
                 {
                     Add(_moves, (moved, _cause));
                 }
@@ -95,6 +96,13 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
             }
 
             _downtime.UpdateDowntime(now);
+            if (changes.Any(committed => committed.Change is CibChange.SetConfiguration))
+            {
+                ForgetRemoved(_operations, key => key.Resource);
+                ForgetRemoved(_failures, key => key);
+                ForgetRemoved(_moves, key => key.Resource);
+                ForgetRemoved(_ratios, key => key.Resource);
+            }
         }
     }
 
@@ -179,6 +187,10 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         }
     }
 
+    private void ForgetRemoved<TKey, TValue>(Dictionary<TKey, TValue> values, Func<TKey, string> resourceOf)
+        where TKey : notnull =>
+        values.Keys.Where(key => !_downtime.IsKnown(resourceOf(key))).ToList().ForEach(key => values.Remove(key));
+
     private static Histogram<double> Timer(Meter meter, Metric metric) =>
         meter.CreateHistogram(metric.Name, metric.Unit, metric.Help, tags: null, s_buckets);
 
@@ -218,7 +230,7 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         }
 
         (_cause, _trigger) = (_trigger ?? _cause, null);
-        foreach (var operation in intent.Operations.Where(operation =>
+        foreach (var operation in intent.AllOperations().Where(operation =>
             operation.Entry.Interval == TimeSpan.Zero && operation.Timeout > TimeSpan.Zero))
         {
             _timeouts[operation.Id] = operation.Timeout;

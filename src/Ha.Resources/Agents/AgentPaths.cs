@@ -40,14 +40,10 @@ internal static partial class AgentPaths
 
     private static (string Path, string Error, int ExitCode) CheckFile(string path)
     {
-        if (Directory.Exists(path))
-        {
-            return ("", $"{path} is a directory, not an agent", 5);
-        }
-
         if (!File.Exists(path))
         {
-            return ("", $"{path} does not exist; install the package that provides this agent", 5);
+            return Directory.Exists(path) ? ("", $"{path} is a directory, not an agent", 5)
+                : ("", $"{path} does not exist; install the package that provides this agent", 5);
         }
 
         var mode = File.GetUnixFileMode(path);

@@ -23,6 +23,9 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
     private readonly ConcurrentDictionary<string, Task<Observation>> _running = new(StringComparer.Ordinal);
     private readonly FileDigests _digests = new();
 
+    // The OCF agents that were found a moment ago. Hundreds of resources can share one.
+    private readonly ConcurrentDictionary<AgentName, Installed> _installed = new();
+
     /// <inheritdoc/>
     public Task<ProbeResult> Check(string resource, ServiceCheck check, bool isRemote) => Task.Run(() => isRemote
         ? CheckProbe.RunRemote(check)
@@ -70,14 +73,24 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
     // Only an OCF agent knows which programs it needs. A new program changes its directory, and that causes a probe.
     private Observation OfOcf(AgentName agent, Primitive primitive, Configuration configuration)
     {
-        var error = AgentPaths.Find(Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type)
-            .Error;
+        var (error, installation, _) = Find(agent);
         var readiness = error.Length == 0 && DeviceOf(primitive) is { } device && !Path.Exists(device)
             ? Prerequisites.Missing(primitive, configuration, $"the device {device} does not exist") : OfProblem(error);
-        return new Observation(readiness)
+        return new Observation(readiness) { Installation = installation };
+    }
+
+    private Installed Find(AgentName agent)
+    {
+        if (_installed.GetValueOrDefault(agent) is { Error: "" } known
+            && TimeProvider.System.GetElapsedTime(known.FoundAt) < Observation.ShortInterval / 2)
         {
-            Installation = $"{AgentPaths.SearchPath.Split(':').Max(Directory.GetLastWriteTimeUtc).Ticks}",
-        };
+            return known;
+        }
+
+        return _installed[agent] = new Installed(
+            AgentPaths.Find(Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type).Error,
+            $"{AgentPaths.SearchPath.Split(':').Max(Directory.GetLastWriteTimeUtc).Ticks}",
+            TimeProvider.System.GetTimestamp());
     }
 
     private static string? DeviceOf(Primitive primitive) =>
@@ -87,4 +100,6 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
 
     private static ResourceReadiness OfProblem(string problem) =>
         problem.Length == 0 ? ResourceReadiness.Ready : ResourceReadiness.NotReady(problem);
+
+    private sealed record Installed(string Error, string Installation, long FoundAt);
 }

@@ -40,7 +40,7 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
             switch (change.Change)
             {
                 case CibChange.RecordIntent intent:
-                    foreach (var operation in intent.Operations)
+                    foreach (var operation in intent.AllOperations())
                     {
                         _keys.TryAdd(operation.Id, (operation.Node, operation.ResourceId));
                         if (operation.Node == host.Name)
@@ -51,9 +51,13 @@ internal sealed class ExecutionChecker(SimulatedCluster cluster) : Checker(clust
                     }
 
                     break;
-                case CibChange.RecordResult result:
-                    CheckResult(change.Index, result, before, moved);
-                    CheckAnswer(result, moved.View.Cib.Configuration);
+                default:
+                    foreach (var result in OperationResults.Of(change.Change))
+                    {
+                        CheckResult(change.Index, result, before, moved);
+                        CheckAnswer(result, moved.View.Cib.Configuration);
+                    }
+
                     break;
             }
         }

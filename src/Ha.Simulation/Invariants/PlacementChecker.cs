@@ -110,7 +110,7 @@ internal sealed class PlacementChecker(SimulatedCluster cluster) : Checker(clust
         {
             if (committed is { Change: CibChange.RecordIntent intent, Refusal: "" })
             {
-                foreach (var start in intent.Operations.Where(
+                foreach (var start in intent.AllOperations().Where(
                     operation => operation.Entry.Operation == OperationName.Start))
                 {
                     _limits[(start.Node, start.ResourceId)] = Math.Max(

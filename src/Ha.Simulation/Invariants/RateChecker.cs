@@ -23,9 +23,9 @@ internal sealed class RateChecker(SimulatedCluster cluster) : Checker(cluster)
     public override void ViewChanged(SimulatedHost host, ReplicaView? before, ReplicaEvent.StateChanged moved)
     {
         // Every replica sees an entry, so count it only on the node that it is about.
-        foreach (var committed in moved.Changes)
+        foreach (var result in moved.Changes.SelectMany(committed => OperationResults.Of(committed.Change)))
         {
-            if (committed.Change is CibChange.RecordResult result && result.Node == host.Name)
+            if (result.Node == host.Name)
             {
                 Count(result.Entry.Operation == OperationName.Notify ? $"{result.Entry.OperationKey} results" : "results",
                     host.Name, result.ResourceId);

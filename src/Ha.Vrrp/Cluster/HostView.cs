@@ -6,6 +6,8 @@ namespace Ha.Vrrp.Cluster;
 /// <summary>Queries the committed CIB for the resources that run on a node.</summary>
 public static class HostView
 {
+    private static readonly ResourceCache<IReadOnlyList<string>> s_routers = new(FindRouters);
+
     /// <summary>Returns true if all primitives of a resource run on the node. Primitives in a promotable clone must be
     /// promoted. A primitive with a pending stop or demote counts as inactive.</summary>
     public static bool IsActive(Cib cib, string node, string resource) =>
@@ -43,7 +45,9 @@ public static class HostView
             or { Operation: OperationName.Monitor, ExitCode: OcfExit.RunningPromoted };
 
     /// <summary>Returns the IDs of the virtual router primitives that are inside clones.</summary>
-    public static IReadOnlyList<string> Routers(Configuration configuration) =>
+    public static IReadOnlyList<string> Routers(Configuration configuration) => s_routers.Of(configuration);
+
+    private static IReadOnlyList<string> FindRouters(Configuration configuration) =>
     [
         .. configuration.Resources.OfType<Clone>().SelectMany(clone => clone.Child switch
         {

@@ -22,7 +22,7 @@ public sealed class CoordinatorActorTests : PatientTestKit
     public void An_intent_is_valid_only_in_its_epoch_and_is_planned_again_in_the_next()
     {
         var replica = TestActor;
-        var coordinator = Sys.ActorOf(Props.Create(() => new CoordinatorActor(replica, "x", false)));
+        var coordinator = Sys.ActorOf(Props.Create(() => new CoordinatorActor(replica, "x", false, _ => false)));
         ExpectMsg<ReplicaMessage.Subscribe>();
 
         coordinator.Tell(StartOf(epoch: 3));

@@ -39,6 +39,7 @@ internal static class Samples
         Joined("beta", "b1"),
         Intent("alpha", "vip", "start", "3:1:0:plan"),
         Result("alpha", "vip", "start", 0, "3:1:0:plan"),
+        new CibChange.RecordNotRunning("beta", [new NotRunningProbe("vip", "4:1:7:plan", 12, "no address")], 1003),
         new CibChange.ForgetHistory("alpha", "vip", "vip_monitor_10000"),
         new CibChange.ForgetFailures("alpha", "vip"),
         new CibChange.TakeRole("alpha", "router:0", "alpha-1", "the active router was silent", 1_700_000_000),

@@ -8,27 +8,6 @@ namespace Ha.Tests.Policy;
 
 public sealed class CoordinatorRulesTests
 {
-    // who is in the epoch when alpha's look has found nothing, beta's not having ended/one of several
-    [Theory]
-    [InlineData("alpha beta", true)]
-    [InlineData("alpha", false)]
-    public void A_look_of_a_node_that_is_gone_is_not_waited_for(string members, bool isOneOfSeveral)
-    {
-        var cib = new CibChange[]
-        {
-            new CibChange.SetConfiguration(Samples.Configuration, "", null, ""),
-            Epoch(1, "alpha beta"),
-            Samples.Joined("alpha", "alpha-1"),
-            Samples.Joined("beta", "beta-1"),
-            Samples.Intent("alpha", "vip", "monitor", "1:1:7:x"),
-            Samples.Intent("beta", "vip", "monitor", "2:1:7:x"),
-            Epoch(2, members),
-        }.Aggregate(Cib.Empty, static (soFar, change) => CibChanges.Apply(soFar, change).Cib);
-        var result = (CibChange.RecordResult)Samples.Result("alpha", "vip", "monitor", 7, "1:1:7:x");
-        Assert.Equal(
-            isOneOfSeveral, CoordinatorRules.AwaitsOtherProbes(result, CibChanges.Apply(cib, result).Cib));
-    }
-
     // made at 100, to be looked at again at (0: never); what there is to do; now/holds
     [Theory]
     [InlineData(0, "", 100, true)]
@@ -52,13 +31,5 @@ public sealed class CoordinatorRulesTests
             },
         };
         Assert.Equal(holds, CoordinatorRules.IsStillValid(plan, 100, now));
-    }
-
-    private static CibChange.StartEpoch Epoch(long number, string members)
-    {
-        var names = members.Split(' ');
-        return new CibChange.StartEpoch(
-            number, names.Select(name => new EpochMember(name, $"{name}-1")).ToValueList(), names.ToValueList(), "alpha",
-            [], 900);
     }
 }

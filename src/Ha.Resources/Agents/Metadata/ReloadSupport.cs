@@ -49,8 +49,10 @@ public sealed class ReloadSupport(string ocfRoot)
             return await ocf.Run(request, cancel);
         }
 
-        var fetch = MetadataOf(request.Agent);
-        var isLegacy = request.Action == OperationName.ReloadAgent && await fetch is { } known
+        // Most probes find nothing, and then need no metadata.
+        var isLaterProbe = request.Action == OperationName.Monitor && _known.ContainsKey(request.Agent);
+        var fetch = isLaterProbe ? null : MetadataOf(request.Agent);
+        var isLegacy = request.Action == OperationName.ReloadAgent && await fetch! is { } known
             && UsesLegacyReload(known);
         var result = await ocf.Run(isLegacy ? request with { Action = OperationName.Reload } : request, cancel);
         if (result.Status != OperationStatus.Done || !LeavesRunning(request, result.ExitCode))
@@ -60,6 +62,7 @@ public sealed class ReloadSupport(string ocfRoot)
 
         try
         {
+            fetch ??= MetadataOf(request.Agent);
             return await fetch.WaitAsync(s_waitLimit, TimeProvider.System, CancellationToken.None) is { } metadata
                 ? result with { RestartParameters = RestartParametersOf(metadata) } : result;
         }

@@ -10,7 +10,7 @@ internal sealed class BlockingThreadPool : TaskScheduler
     private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(35);
 
     // More threads than this are needed only briefly, when all resources start at once.
-    private const int MaxIdle = 32;
+    private const int MaxIdle = 40;
 
     private readonly Queue<Task> _waiting = new();
     private int _idle;
