@@ -17,6 +17,7 @@ DEBIAN_PACKAGES = {
     "full/model": "spin gcc libc6-dev",
     "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
     "full/lab": f"{LAB} curl",
+    "full/soak": f"{LAB} curl",
     "full/matrix": LAB,
     "full/pacemaker": f"{LAB} {PACEMAKER} debootstrap",
     "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
@@ -62,7 +63,7 @@ def build(stage: Stage, targets: list[str]) -> None:
         stage.check("dotnet", "build", target, "-v", "q", "-nologo", "-clp:NoSummary", env=FAST_JIT)
 
 
-def package(stage: Stage, prebuilt: Path | None) -> None:
+def package(stage: Stage, prebuilt: Path | None, is_solution_built: bool) -> None:
     """Builds or copies the Debian package and unpacks it, so that the lab runs the program that users get."""
     copy = ARTIFACTS / prebuilt.name if prebuilt else None
     if prebuilt and copy and not (copy.exists() and copy.samefile(prebuilt)):
@@ -73,7 +74,8 @@ def package(stage: Stage, prebuilt: Path | None) -> None:
     shutil.rmtree(UNPACKED_PACKAGE, ignore_errors=True)
     if not prebuilt:
         # The build stage has already run the analyzers over the same sources.
-        stage.check("deploy/package", "quick", env={**FAST_JIT, "RunAnalyzers": "false"})
+        reuse = {"HA_PACKAGE_REUSES_BUILD": "1"} if is_solution_built else {}
+        stage.check("deploy/package", "quick", env={**FAST_JIT, "RunAnalyzers": "false", **reuse})
     built = next(ARTIFACTS.glob("ha_*.deb"), None)
     if built is None:
         raise StageError("deploy/package did not create artifacts/ha_*.deb.")

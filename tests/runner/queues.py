@@ -10,6 +10,7 @@ from runner.tiers import Suite
 
 # These run in virtual time, so they can use the CPU time that the labs leave.
 BACKGROUND = ("full/sim", "full/model")
+VIRTUAL_TIME_PROJECTS = ("Ha.Simulation.Tests", "Ha.Patched.Tests")
 LOWEST_PRIORITY = 19
 
 # These two queues run side by side at the end. The areas that use or rebuild artifacts/ha_*.deb must share a queue.
@@ -35,6 +36,10 @@ def run_areas(suites: list[Suite], run: Callable[[Suite], None]) -> None:
     last = [start(partial(run_queue, tiers)) for tiers in LAST_QUEUES]
     for queue in (*last, background):
         queue.result()
+
+
+def is_gate_simulation(suite: Suite) -> bool:
+    return suite.tier == "gate" and suite.project in VIRTUAL_TIME_PROJECTS
 
 
 def yields_to_others(suite: Suite, suites: list[Suite]) -> bool:

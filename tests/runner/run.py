@@ -1,20 +1,19 @@
 """Runs the stages of a plan in order."""
 
-from concurrent.futures import Future
+import math
+import time
+from dataclasses import replace
 from functools import partial
 
 from runner import prepare, queues, times
 from runner.execute import run_tests
 from runner.lint import lint
 from runner.paths import ARTIFACTS
-from runner.plan import Plan
+from runner.plan import SOLUTION, Plan
 from runner.report import Report
 from runner.selftest import run_own_tests
 from runner.stage import Stage
 from runner.tiers import LAB_PROJECT, Suite
-
-# Their tests run in virtual time, so a build beside them cannot make them fail.
-VIRTUAL_TIME_PROJECTS = ("Ha.Simulation.Tests", "Ha.Patched.Tests")
 
 
 class Run:
@@ -22,6 +21,7 @@ class Run:
         self._plan, self._report, self._progress = plan, report, plan.progress
         self._installed: set[str] = set()
         self._has_package: bool | None = None
+        self._foreground_ended_at = math.inf
         self._gate = [suite for suite in plan.suites if suite not in plan.kept]
         self._areas = [suite for suite in plan.areas if suite not in plan.kept]
 
@@ -42,20 +42,17 @@ class Run:
             queues.run_areas([suite for suite in self._areas if self._prepare(suite)], self._run)
 
     def _run_gate(self) -> None:
-        """Builds the package beside the simulations, and waits for it before any test that runs in real time."""
-        needs_package = self._plan.packages and any(suite.project == LAB_PROJECT for suite in self._gate + self._areas)
-        packaging: Future[None] | None = None
-        for suite in self._gate:
-            allows_build = suite.tier == "gate" and suite.project in VIRTUAL_TIME_PROJECTS
-            if packaging and not allows_build:
-                packaging.result()
-            if not self._prepare(suite):
-                continue
-            if allows_build and needs_package and not packaging:
-                packaging = queues.start(self._package)
-            self._run(suite)
-        if packaging:
-            packaging.result()
+        """Runs the simulations on the CPU time that the other suites and the packaging leave."""
+        simulations = [suite for suite in self._gate if queues.is_gate_simulation(suite) and self._prepare(suite)]
+        background = queues.start(partial(self._run_all, simulations), queues.LOWEST_PRIORITY)
+        self._run_all([suite for suite in self._gate if suite not in simulations])
+        self._foreground_ended_at = time.monotonic()
+        background.result()
+
+    def _run_all(self, suites: list[Suite]) -> None:
+        for suite in suites:
+            if self._prepare(suite):
+                self._run(suite)
 
     def _prepare(self, suite: Suite) -> bool:
         """Returns whether the suite can run."""
@@ -71,7 +68,9 @@ class Run:
 
     def _package(self) -> None:
         if self._has_package is None:
-            self._has_package = self._report.stage("package", partial(prepare.package, prebuilt=self._plan.prebuilt))
+            plan = self._plan
+            work = partial(prepare.package, prebuilt=plan.prebuilt, is_solution_built=plan.builds == SOLUTION)
+            self._has_package = self._report.stage("package", work)
 
     def _run(self, suite: Suite) -> None:
         work = partial(
@@ -86,5 +85,8 @@ class Run:
     def _record(self, suite: Suite, stage: Stage) -> None:
         if self._progress:
             self._progress.record(stage)
+        if queues.is_gate_simulation(suite):
+            # Only the time by which it prolongs the gate counts.
+            stage = replace(stage, seconds=min(stage.seconds, max(0, time.monotonic() - self._foreground_ended_at)))
         if self._plan.records_times and not queues.yields_to_others(suite, self._areas):
             times.record(stage)
