@@ -49,7 +49,7 @@ public sealed record NodePorts(
     /// <summary>Runs checks and observes readiness; null to do neither.</summary>
     public IServiceProbes? Probes { get; init; }
 
-    /// <summary>Returns true if all members can read the compact log entries for probes.</summary>
+    /// <summary>Returns true if probes use the compact log entries.</summary>
     public Func<Cib, bool> MayBatchProbes { get; init; } = static _ => false;
 
     /// <summary>The disk whose free space the node reports, or null for none.</summary>

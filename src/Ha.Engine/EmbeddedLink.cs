@@ -44,6 +44,8 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     private ClusterMembership? _membership;
     private TimeSpan _polledAt;
     private long _stamp;
+    private WriteBudget _budget;
+    private bool _holdsMessages;
     private long _wantedLostAfterTicks;
 
     /// <summary>Receives warnings for the administrator, such as a node with the wrong key or an unauthenticated
@@ -285,20 +287,28 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                 state = Step(state, new ViewInput.NodesChanged(_list.LinkNodes));
             }
 
-            var due = ViewMachine.DueAt(_list.Timeouts, state) - Now;
-            if (due <= TimeSpan.Zero)
+            if (ViewMachine.DueAt(_list.Timeouts, state) is var dueAt && dueAt <= Now)
             {
                 state = Step(state, new ViewInput.TimePassed());
             }
-            else
-            {
-                // A timeout is rounded down to milliseconds, so the loop would spin for the remainder.
-                _woken.Wait((int)Math.Ceiling(due.TotalMilliseconds));
-            }
+
+            FlushAndWait(dueAt);
         }
 
         Step(state, new ViewInput.Leave());
         return "stopped";
+    }
+
+    private void FlushAndWait(TimeSpan dueAt)
+    {
+        if (_holdsMessages && Now >= _budget.NextWriteAt)
+        {
+            (_holdsMessages, _budget) = (false, _budget.After(_mesh!.Flush(_list.Nodes), Now));
+        }
+
+        // A timeout is rounded down to milliseconds, so the loop would spin for the remainder.
+        var wait = (_holdsMessages && _budget.NextWriteAt < dueAt ? _budget.NextWriteAt : dueAt) - Now;
+        _woken.Wait(Math.Max(0, (int)Math.Ceiling(wait.TotalMilliseconds)));
     }
 
     private Queue<ViewInput> TakeInputs()
@@ -324,7 +334,9 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                     // Encode a message only once if it goes to several nodes.
                     encoded = ReferenceEquals(encoded.Message, send.Message)
                         ? encoded : (send.Message, EngineCodec.Encode(send.Message));
-                    _mesh!.Send(send.To, send.Message, encoded.Bytes);
+                    var isHeld = send.Message is EngineMessage.Order or EngineMessage.OrderRequest;
+                    _mesh!.Send(send.To, send.Message, encoded.Bytes, isHeld);
+                    _holdsMessages |= isHeld;
                     break;
                 case ViewEffect.ProbeHost probe:
                     _mesh!.ProbeHost(probe.Node);

@@ -30,8 +30,8 @@ public sealed record Knobs
     /// <summary>The number of log entries between two comparisons of the replicas' state digests.</summary>
     public int EntriesBetweenDigests { get; init; } = 500;
 
-    /// <summary>False to log each probe separately, as a cluster with a member of an older release does.</summary>
-    public bool BatchesProbes { get; init; } = true;
+    /// <summary>True to log probes in batches, as a cluster with many resources does.</summary>
+    public bool BatchesProbes { get; init; }
 
     /// <summary>The maximum bytes of log entries in one message of a log transfer.</summary>
     public int ChunkBytes { get; init; } = 48 * 1024;
@@ -76,7 +76,7 @@ public sealed record Knobs
             EntriesBetweenDigests = Chance(50) ? 5 + random.Next(50) : 500,
             ChunkBytes = Chance(30) ? 300 + random.Next(2000) : 48 * 1024,
             IsEmbedded = Chance(50),
-            BatchesProbes = Chance(75),
+            BatchesProbes = Chance(50),
         };
     }
 }

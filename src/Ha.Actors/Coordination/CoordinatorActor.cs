@@ -223,7 +223,8 @@ public sealed class CoordinatorActor(
         var now = Now;
         var changes = TransitionMachine.Next(
             order => PlanOf(view.Cib, now, order), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self,
-            now, ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null);
+            now, ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null,
+            limitsProbes: !mayBatchProbes(view.Cib));
         return changes.AddRange(Reassignments(view)).AddRange(
             CoordinatorRules.CompletedRequests(() => PlanOf(view.Cib, now), view.Cib, now, running));
     }

@@ -1,3 +1,4 @@
+using Ha.Actors.Fencing;
 using Ha.Actors.Replication;
 using Ha.Actors.Transition;
 using Ha.InformationBase.Apply;
@@ -37,6 +38,7 @@ public static class WarmUpFailover
                 epoch.Number + 1,
                 members.Select(member => new EpochMember(member, view.Cib.Status.Find(member)?.Incarnation ?? "")).ToValueList(),
                 members, view.Self, [], now));
+        _ = FencingMachine.Plan(cib.Configuration, lost, "reboot");
         var (memory, count) = (RunningTransition.None, 0);
         for (var number = 1; number <= MaxPlans; number++)
         {

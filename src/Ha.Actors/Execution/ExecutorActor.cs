@@ -149,6 +149,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 break;
         }
 
+        RunWaitingProbes();
         ProposeOwnProbes();
         ContinueLeave();
         TickSoon();
@@ -227,7 +228,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             _recurring.Cancel(_ => true);
         }
 
-        DropStaleQueued(active.Number);
+        if (isNewEpoch)
+        {
+            DropStaleQueued(active.Number);
+        }
+
         foreach (var committed in changed.Changes.Where(committed => committed.Refusal.Length == 0))
         {
             ApplyCommitted(committed, active.Number);
@@ -357,7 +362,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         // One operation per resource at a time. Outside an active epoch, only stop, demote and monitor may begin.
         if (_running.Values.Any(running => running.ResourceId == resourceId) || _stoppingCopies.Contains(resourceId)
             || !_queued.TryGetValue(resourceId, out var queue) || !queue.TryPeek(out var next)
-            || (!next.IsHarmless && _view is not { IsActive: true }))
+            || (!next.IsHarmless && _view is not { IsActive: true }) || TryPostponeProbe(next.Intent))
         {
             return;
         }

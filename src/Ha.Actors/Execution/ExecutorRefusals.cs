@@ -13,7 +13,10 @@ public sealed partial class ExecutorActor
             && queued.Intent.Entry.Operation != OperationName.Monitor
             && (MaintenanceRules.IsUnmanaged(cib, queued.Intent.ResourceId, _self)
                 || MustBeUnfencedFirst(queued.Intent));
-        foreach (var (resource, queue) in _queued.Where(pair => pair.Value.Any(IsVoid)).ToList())
+
+        // Hundreds of queues may hold only a probe.
+        var candidates = _queued.Where(pair => pair.Value.Count != 1 || !pair.Value.Peek().Intent.Entry.IsProbe);
+        foreach (var (resource, queue) in candidates.Where(pair => pair.Value.Any(IsVoid)).ToList())
         {
             _queued[resource] = new Queue<QueuedOperation>(queue.Where(queued => !IsVoid(queued)));
             _reportedEpoch = 0;

@@ -15,7 +15,7 @@ public sealed partial class ExecutorActor
     {
         const string timer = "results";
         _results.Submit(intent, change);
-        var awaited = _running.Values.Count(other => other.Entry.IsProbe);
+        var awaited = RunningProbes;
         if (awaited == 0)
         {
             Timers.Cancel(timer);

@@ -90,11 +90,11 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
         StartDueRounds();
     }
 
-    // Operations, transient attributes and records are most of the log, and affect neither members nor devices.
+    // Operations, transient attributes and conditions are most of the log, and affect no member or device.
     private static bool IsRelevant(ReplicaEvent.StateChanged changed) =>
         changed.Changes.IsEmpty || changed.Changes.Any(committed => !OperationResults.IsIntentOrResult(committed.Change)
             && committed.Change is not CibChange.SetAttribute { IsPermanent: false }
-            && !(committed.Change is CibChange.SetProperty set && JsonRecords.Includes(set.Name)));
+            && !ConditionRecord.IsSetBy(committed.Change));
 
     private void UpdateRecords(ReplicaView view, Configuration? before)
     {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Membership;
 
@@ -54,9 +55,9 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
         switch (message)
         {
             case ReplicaEvent.StateChanged changed:
-                // Operation results are most of the log and cannot affect the members.
+                // Operations and conditions are most of the log and cannot affect the members.
                 var isRelevant = changed.Changes.IsEmpty || changed.Changes.Any(committed =>
-                    !OperationResults.IsIntentOrResult(committed.Change));
+                    !OperationResults.IsIntentOrResult(committed.Change) && !ConditionRecord.IsSetBy(committed.Change));
                 _view = changed.View;
                 if (isRelevant)
                 {

@@ -7,16 +7,15 @@ namespace Ha.Actors.Transition;
 /// migration-limit. The rest start when a running operation finishes.</summary>
 public static class LimitStage
 {
-    /// <summary>The number of probes that may be pending on one node. Without a limit, the first probes of a large
-    /// cluster would start thousands of processes at once, and fill the queues with their results.</summary>
+    /// <summary>The number of probes that may run on one node. Without a limit, the first probes of a large cluster
+    /// would start thousands of processes at once.</summary>
     public const int MaxProbesPerNode = 32;
 
-    /// <summary>Returns the operations without the probes that exceed the limit, in their original order.</summary>
+    /// <summary>Returns the operations without the probes that exceed the limit, in their original order. Only
+    /// the executors of older releases need this, because they have no limit of their own.</summary>
     internal static List<GraphAction> WithinProbeLimit(List<GraphAction> operations, PendingWork pending)
     {
-        // A node gets more probes only when half of its limit is free, so that many share each log entry.
-        var probes = pending.Probes.ToDictionary(
-            node => node.Key, node => node.Value > MaxProbesPerNode / 2 ? MaxProbesPerNode : node.Value);
+        var probes = new Dictionary<string, int>(pending.Probes, StringComparer.Ordinal);
         return [.. operations.Where(operation => operation is not { Task: OperationName.Monitor, Interval.Ticks: 0 }
             || (probes[operation.Node] = probes.GetValueOrDefault(operation.Node) + 1) <= MaxProbesPerNode)];
     }

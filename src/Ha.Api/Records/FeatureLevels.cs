@@ -42,6 +42,12 @@ internal static class FeatureLevels
     // An upgrade skips no release, so an absent member of a cluster without a level has at least this one.
     private const int LastUnpublished = 2;
 
+    // In primitives times nodes. A smaller cluster would gain little, and keeps a log that level 2 can read.
+    private const int MinProbesForBatches = 200;
+
+    private static readonly ResourceCache<int> s_primitives =
+        new(configuration => configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Count());
+
     private static readonly Feature[] s_features =
     [
         new("tickets", 1, (change, _, _) => change is CibChange.SetTicket),
@@ -100,6 +106,11 @@ internal static class FeatureLevels
 
         return null;
     }
+
+    /// <summary>Returns true if probes use the compact log entries, which an older node could not decode.</summary>
+    public static bool MayBatchProbes(Cib cib) =>
+        s_primitives.Of(cib.Configuration) * cib.Configuration.Nodes.Count >= MinProbesForBatches
+        && Of(cib) >= ProbeBatches && !OutdatedNodes(cib).Any();
 
     /// <summary>Returns true if a daemon is joining, and has not published its level yet.</summary>
     public static bool AwaitsReport(ReplicaView view) => view.Epoch is EpochState.Active active

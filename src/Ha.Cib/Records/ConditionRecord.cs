@@ -37,4 +37,8 @@ public sealed record ConditionRecord(
 
     /// <summary>Returns the change that removes this record. The change has the record as its expected value.</summary>
     public CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option) ?? "");
+
+    /// <summary>True if the change stores or removes a condition.</summary>
+    public static bool IsSetBy(CibChange change) =>
+        change is CibChange.SetProperty set && set.Name.StartsWith(Prefix, StringComparison.Ordinal);
 }

@@ -27,15 +27,24 @@ public static class JsonRecords
     /// out, because its owner could never remove it.</summary>
     internal static ValueList<T> ReadAll<T>(
         Configuration configuration, string prefix, Func<string?, T?> parse, Func<T, string> nameOf)
-        where T : class =>
-    [
-        .. from set in configuration.Properties
-           where set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
-           from pair in set.Values.Where(pair => pair.Name.StartsWith(prefix, StringComparison.Ordinal))
-           let record = parse(pair.Value)
-           where record is not null && nameOf(record) == pair.Name
-           select record,
-    ];
+        where T : class
+    {
+        // Several actors call this after every commit, and there can be hundreds of other records.
+        var records = new List<T>();
+        foreach (var set in configuration.Properties)
+        {
+            foreach (var pair in set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal) ? set.Values : [])
+            {
+                if (pair.Name.StartsWith(prefix, StringComparison.Ordinal) && parse(pair.Value) is { } record
+                    && nameOf(record) == pair.Name)
+                {
+                    records.Add(record);
+                }
+            }
+        }
+
+        return [.. records];
+    }
 
     /// <summary>Returns the record, or null if the text is not one.</summary>
     internal static T? Parse<T>(string? text, JsonTypeInfo<T> type)

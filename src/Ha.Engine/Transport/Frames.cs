@@ -58,4 +58,17 @@ internal static class Frames
             buffer = next;
         }
     }
+
+    /// <summary>Returns several frames in one buffer.</summary>
+    public static byte[] Join(List<byte[]> frames)
+    {
+        var (joined, at) = (new byte[frames.Sum(frame => frame.Length)], 0);
+        foreach (var frame in frames)
+        {
+            frame.CopyTo(joined, at);
+            at += frame.Length;
+        }
+
+        return joined;
+    }
 }

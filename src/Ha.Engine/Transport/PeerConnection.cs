@@ -23,6 +23,9 @@ internal sealed class PeerConnection(
 
     private readonly Lock _gate = new();
     private readonly List<SendQueue> _open = [];
+
+    // The frames that wait for Flush, or for the next message that is not held.
+    private readonly List<byte[]> _held = [];
     private readonly SemaphoreSlim _wake = new(0, 1);
     private readonly SortedDictionary<RetainedKind, byte[]> _retained = [];
     private readonly HashSet<IPEndPoint> _otherKeyAt = [];
@@ -70,7 +73,7 @@ internal sealed class PeerConnection(
     /// <param name="retainAs">The kind under which the message is retained and sent again on each new connection;
     /// <see cref="RetainedKind.None"/> if it is not retained.</param>
     /// <returns>False if no connection is open.</returns>
-    public bool Send(byte[] message, RetainedKind retainAs)
+    public bool Send(byte[] message, RetainedKind retainAs, bool isHeld = false)
     {
         lock (_gate)
         {
@@ -79,13 +82,35 @@ internal sealed class PeerConnection(
                 _retained[retainAs] = message;
             }
 
-            if (_open.Count > 0)
+            if (_open.Count == 0)
             {
-                var frame = Frames.Of(++_number, message);
-                _open.ForEach(path => path.Add(frame));
+                return false;
             }
 
-            return _open.Count > 0;
+            _held.Add(Frames.Of(++_number, message));
+            if (!isHeld)
+            {
+                Flush();
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>Sends the held messages in one write. Returns false if there were none.</summary>
+    public bool Flush()
+    {
+        lock (_gate)
+        {
+            if (_held.Count == 0)
+            {
+                return false;
+            }
+
+            var frames = _held is [var only] ? only : Frames.Join(_held);
+            _held.Clear();
+            _open.ForEach(path => path.Add(frames));
+            return true;
         }
     }
 
@@ -210,6 +235,7 @@ internal sealed class PeerConnection(
         {
             lock (_gate)
             {
+                Flush();
                 _open.Add(path);
                 foreach (var message in _retained.Values)
                 {

@@ -82,14 +82,23 @@ internal sealed class TlsMesh : IAsyncDisposable
 
     /// <summary>Sends a message to a node. The caller supplies the bytes, so that a broadcast is encoded only
     /// once.</summary>
+    /// <param name="isHeld">True to delay the message until the next one that is not held, or until
+    /// <see cref="Flush"/>.</param>
     /// <returns>False if there is no connection.</returns>
-    public bool Send(uint node, EngineMessage message, byte[] bytes) => ConnectionOf(node)?.Send(bytes, message switch
+    public bool Send(uint node, EngineMessage message, byte[] bytes, bool isHeld = false)
     {
-        EngineMessage.JoinAnnouncement => RetainedKind.Belongs,
-        EngineMessage.Heartbeat => RetainedKind.Hello,
-        EngineMessage.Nodes => RetainedKind.Nodes,
-        _ => RetainedKind.None,
-    }) is true;
+        var retainAs = message switch
+        {
+            EngineMessage.JoinAnnouncement => RetainedKind.Belongs,
+            EngineMessage.Heartbeat => RetainedKind.Hello,
+            EngineMessage.Nodes => RetainedKind.Nodes,
+            _ => RetainedKind.None,
+        };
+        return ConnectionOf(node)?.Send(bytes, retainAs, isHeld) is true;
+    }
+
+    /// <summary>Sends the held messages for these nodes, and returns the number of writes.</summary>
+    public int Flush(IEnumerable<EngineNode> nodes) => nodes.Count(node => ConnectionOf(node.Id)?.Flush() is true);
 
     /// <summary>Returns the state of the connections with a node, or null if it is not a peer.</summary>
     public PeerLinks? LinksOf(uint node) => ConnectionOf(node)?.Links();

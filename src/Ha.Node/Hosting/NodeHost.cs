@@ -306,7 +306,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices, _settings.Name, CancellationToken.None)),
             Disk = new StateDisk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
             Probes = new HostProbes(_systemd, _builtIn, _settings.OcfRoot, _settings.InitDirectory),
-            MayBatchProbes = cib => FeatureLevels.Of(cib) >= FeatureLevels.ProbeBatches,
+            MayBatchProbes = FeatureLevels.MayBatchProbes,
             InheritsResources = started.MayRunAny,
             Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),

@@ -22,6 +22,7 @@ internal sealed class LiveHolds
     private readonly Dictionary<PolicyNode, List<PolicyAction>> _firstProbes = [];
     private readonly Dictionary<string, List<PolicyAction>> _probes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _reprobed = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HashSet<string>> _known = new(StringComparer.Ordinal);
     private readonly HashSet<string> _probingRemoved = new(StringComparer.Ordinal);
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
@@ -367,24 +368,18 @@ internal sealed class LiveHolds
         return new Why(Cause.None, "");
     }
 
-    private static bool HasHistory(NodeState state, string resource)
+    private bool HasHistory(NodeState state, string resource)
     {
-        foreach (var history in state.History)
+        if (!_known.TryGetValue(state.Name, out var resources))
         {
-            if (history.ResourceId == resource)
-            {
-                foreach (var entry in history.Entries)
-                {
-                    if (entry.Status != OperationStatus.Pending || entry.Operation != Tasks.Monitor)
-                    {
-                        return true;
-                    }
-                }
-            }
+            _known[state.Name] = resources = [.. state.History.Where(HasHistory).Select(one => one.ResourceId)];
         }
 
-        return false;
+        return resources.Contains(resource);
     }
+
+    private static bool HasHistory(ResourceHistory history) =>
+        history.Entries.Any(entry => entry.Status != OperationStatus.Pending || entry.Operation != Tasks.Monitor);
 
     private void Collect(NodeState state)
     {
@@ -402,7 +397,7 @@ internal sealed class LiveHolds
                     _inProgress.TryAdd((history.ResourceId, state.Name), entry);
 
                     // The scheduler orders actions only after the probes for nodes without history.
-                    if (entry.Operation == Tasks.Monitor && HasHistory(state, history.ResourceId))
+                    if (entry.Operation == Tasks.Monitor && HasHistory(history))
                     {
                         _reprobed.TryAdd(history.ResourceId, state.Name);
                     }

@@ -32,6 +32,24 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
+    public void Probes_are_batched_only_if_there_are_many_and_every_member_can_read_that()
+    {
+        _world.Do("transient n3 #ha-feature-level 3");
+        Assert.Equal(3, Rise());
+        Assert.False(FeatureLevels.MayBatchProbes(_world.Cib));
+
+        _world.Configure(
+            string.Concat(Enumerable.Range(0, 70).Select(at => $"resources.r{at}.agent = \"ocf:heartbeat:Dummy\"\n")));
+        Assert.True(FeatureLevels.MayBatchProbes(_world.Cib));
+
+        _world.Do("transient n3 #ha-feature-level 2");
+        Assert.False(FeatureLevels.MayBatchProbes(_world.Cib));
+
+        _world.Set(FeatureLevels.Option, "2");
+        Assert.False(FeatureLevels.MayBatchProbes(_world.Cib));
+    }
+
+    [Fact]
     public void A_daemon_refuses_a_cluster_above_its_level()
     {
         _world.Set(FeatureLevels.Option, $"{FeatureLevels.Current}");

@@ -13,7 +13,7 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
 {
     private readonly EventThread _thread = new("addresses");
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (VrrpAddress Address, int Device)> _held = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HeldAddress> _held = new(StringComparer.Ordinal);
     private KernelWatch? _kernel;
 
     /// <summary>Called with all addresses that resources hold on this node, whenever that set changes.</summary>
@@ -64,7 +64,7 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
                 return false;
             }
 
-            _held[resource] = (VrrpAddress.Of(found.Address), found.Device);
+            _held[resource] = new HeldAddress(found.Address, found.Device);
             return true;
         }
     }
@@ -81,7 +81,7 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
     {
         lock (_gate)
         {
-            return [.. _held.Values.Select(held => held.Address.ToIPAddress())];
+            return [.. _held.Values.Select(held => held.Address)];
         }
     }
 
@@ -115,12 +115,15 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
         affected.ForEach(happened);
     }
 
-    private static bool IsAbout(KernelNotice notice, (VrrpAddress Address, int Device) held) => notice.Kind switch
+    private static bool IsAbout(KernelNotice notice, HeldAddress held) => notice.Kind switch
     {
         KernelNoticeKind.Link => notice.Link.Device == held.Device
             && notice.Link is not { IsGone: false, IsUp: true, HasCarrier: true },
         KernelNoticeKind.Address => !notice.Address.IsNew && notice.Address.Device == held.Device
-            && notice.Address.Address == held.Address,
+            && notice.Address.Address == VrrpAddress.Of(held.Address),
         _ => true,
     };
+
+    // A class, because collections of such a struct would be compiled during the first failover.
+    private sealed record HeldAddress(IPAddress Address, int Device);
 }

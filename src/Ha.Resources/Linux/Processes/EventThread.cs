@@ -10,7 +10,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
 
     // Held while a callback runs, so that no callback runs after Dispose has returned.
     private readonly Lock _callbackLock = new();
-    private readonly Dictionary<int, (short Events, Action Happened)> _watched = [];
+    private readonly Dictionary<int, Watched> _watched = [];
     private readonly List<int> _toClose = [];
     private int _wakeRead = -1;
     private int _wakeWrite = -1;
@@ -30,7 +30,7 @@ internal sealed unsafe class EventThread(string name) : IDisposable
                 return;
             }
 
-            _watched.Add(descriptor, (events, happened));
+            _watched.Add(descriptor, new Watched(events, happened));
             Wake();
         }
     }
@@ -138,15 +138,18 @@ internal sealed unsafe class EventThread(string name) : IDisposable
                 return null;
             }
 
-            return (
-                [
-                    new NativeProcess.PollEntry { Descriptor = _wakeRead, Events = NativeProcess.PollIn },
-                    .. _watched.Select(pair => new NativeProcess.PollEntry
-                    {
-                        Descriptor = pair.Key, Events = pair.Value.Events,
-                    }),
-                ],
-                [.. _watched.Values.Select(one => one.Happened)]);
+            // No LINQ, which would be compiled for these structs during the first failover.
+            var (entries, actions) = (new NativeProcess.PollEntry[_watched.Count + 1], new List<Action>());
+            entries[0] = new() { Descriptor = _wakeRead, Events = NativeProcess.PollIn };
+            foreach (var (descriptor, watched) in _watched)
+            {
+                actions.Add(watched.Happened);
+                entries[actions.Count] = new() { Descriptor = descriptor, Events = watched.Events };
+            }
+
+            return (entries, [.. actions]);
         }
     }
+
+    private sealed record Watched(short Events, Action Happened);
 }
