@@ -5,6 +5,8 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 _T = TypeVar("_T")
+PROGRAM: str
+ROOT: str
 
 class LabError(Exception): ...
 
@@ -17,6 +19,7 @@ class NodeConnection(http.client.HTTPConnection):
 
 class Lab:
     program: str
+    prefix: str
     folder: str
     stack: str
     hosts: list[str]

@@ -109,6 +109,7 @@ class PacemakerRedis(UnderPacemaker):
 class Sentinel(Stack):
     """Redis with three Sentinels, and the address moved by their script; nobody is fenced."""
     kind, place, words, settle, by_person, once = "none", "redis", ("--kind", "redis"), 120, True, True
+    down_after_ms = 1000
 
     def __init__(self, lab):
         super().__init__(lab)
@@ -127,7 +128,7 @@ class Sentinel(Stack):
         for host in self.hosts:
             with open(os.path.join(self.lab.folder, host, "redis/sentinel.conf"), "w", encoding="utf8") as file:
                 file.write(f"port 26379\nprotected-mode no\ndir {REDIS}\nlogfile {REDIS}/sentinel.log\nsentinel monitor lab 10.77.0.11 6379 2\n"
-                           f"sentinel auth-pass lab {PASSWORD}\nsentinel down-after-milliseconds lab 1000\n"
+                           f"sentinel auth-pass lab {PASSWORD}\nsentinel down-after-milliseconds lab {self.down_after_ms}\n"
                            "sentinel failover-timeout lab 10000\nsentinel client-reconfig-script lab /run/ha-lab/reconfigure\n")
             self.start(host, f"{REDIS}/sentinel.conf", "--sentinel")
         wait("the Sentinels", lambda: "sentinels=3" in self.lab.on("n1", "redis-cli", "-p", "26379", "info", "sentinel", check=False)

@@ -1,0 +1,80 @@
+"""Lists what a complete run measures."""
+
+from dataclasses import dataclass, replace
+
+SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "cost", "large")
+BASELINE_SECTIONS = ("service", "postgresql", "large")
+HOST_FAILURES = ("off", "hung")
+FAILURES = (*HOST_FAILURES, "killed")
+EVENTS = (*FAILURES, "move")
+
+
+@dataclass(frozen=True)
+class Series:
+    """The events that one product goes through with one setting."""
+
+    section: str
+    product: str
+    events: tuple[str, ...]
+    # lost-after, corosync's token, Patroni's ttl, Sentinel's down-after or the VRRP interval. 0 means the defaults.
+    timeout_ms: int = 0
+    # The outages consist of long timeouts, so other such series may run at the same time.
+    may_overlap: bool = False
+
+    @property
+    def is_ours(self) -> bool:
+        return self.product in ("ha", "baseline")
+
+    @property
+    def setup(self) -> str:
+        return f"{self.section}/{self.product}" + (f"-{self.timeout_ms}" if self.timeout_ms else "")
+
+    @property
+    def name(self) -> str:
+        return f"{self.setup}:{','.join(self.events)}"
+
+
+SERIES = (
+    Series("service", "ha", EVENTS),
+    # corosync's consensus timeout is 1.2 times its token timeout, and follows it.
+    Series("service", "ha", EVENTS, 2200),
+    Series("service", "pacemaker", EVENTS, 1000),
+    Series("service", "pacemaker", ("killed", "move")),
+    Series("postgresql", "ha", EVENTS),
+    # Patroni renews its lease once in each loop, so a pause of ttl minus loop_wait never lets the lease expire.
+    Series("postgresql", "ha", ("off", "killed", "move"), 19000),
+    Series("postgresql", "patroni", ("killed", "move"), 20000),
+    Series("postgresql", "pacemaker", ("move",)),
+    Series("redis", "ha", FAILURES),
+    Series("mariadb", "ha", FAILURES),
+    Series("vrrp", "ha", ("host", "daemon", "planned")),
+    Series("vrrp", "keepalived", ("host", "daemon", "planned")),
+    Series("vrrp", "ha", ("host", "daemon", "planned"), 100),
+    Series("vrrp", "keepalived", ("host", "daemon", "planned"), 100),
+    Series("cost", "ha", ("form", "idle")),
+    Series("cost", "pacemaker", ("form", "idle")),
+    Series("large", "ha", ("scale",)),
+    # The longest come first, so that the lanes end at about the same time.
+    Series("mariadb", "pacemaker", FAILURES, may_overlap=True),
+    Series("postgresql", "patroni", EVENTS, may_overlap=True),
+    Series("redis", "pacemaker", FAILURES, may_overlap=True),
+    Series("redis", "sentinel", FAILURES, may_overlap=True),
+    Series("postgresql", "pacemaker", FAILURES, may_overlap=True),
+    Series("postgresql", "patroni", HOST_FAILURES, 20000, may_overlap=True),
+    Series("redis", "sentinel", FAILURES, 8000, may_overlap=True),
+    Series("service", "pacemaker", HOST_FAILURES, may_overlap=True),
+    Series("postgresql", "ha", ("hung",), 19000, may_overlap=True),
+)
+
+
+def select(names: list[str], has_baseline: bool) -> list[Series]:
+    """Selects by section or setup. The baseline directly follows the series that it is compared with."""
+    planned = []
+    for series in SERIES:
+        planned.append(series)
+        if has_baseline and series.section in BASELINE_SECTIONS and series.product == "ha" and not series.timeout_ms:
+            planned.append(replace(series, product="baseline"))
+    for name in names:
+        if not any(name in (series.section, series.setup) for series in planned):
+            raise ValueError(f"There is no section '{name}'. The sections are {', '.join(SECTIONS)}.")
+    return [series for series in planned if not names or series.section in names or series.setup in names]

@@ -1,0 +1,61 @@
+"""Runs the series that must be alone one after the other, and then the rest in parallel lanes."""
+
+import multiprocessing
+import os
+import time
+from collections.abc import Callable, Iterator
+from string import ascii_lowercase
+
+from labs import LabError
+
+from benchlab import machine
+from benchlab.cost import CostTrial
+from benchlab.database import DatabaseTrial
+from benchlab.large import LargeTrial
+from benchlab.plan import Series
+from benchlab.results import Cell, Settings
+from benchlab.router import RouterTrial
+from benchlab.service import ServiceTrial
+from benchlab.trial import Trial, repeat
+
+TRIALS: dict[str, Callable[[Series, Settings, str], Trial]] = {
+    "service": ServiceTrial,
+    "postgresql": DatabaseTrial,
+    "redis": DatabaseTrial,
+    "mariadb": DatabaseTrial,
+    "vrrp": RouterTrial,
+    "cost": CostTrial,
+    "large": LargeTrial,
+}
+# A series, its cells by event, and its duration in seconds.
+Outcome = tuple[Series, dict[str, Cell], float]
+
+
+def run(planned: list[Series], settings: Settings, prefix: str, on_outcome: Callable[[Outcome], None]) -> None:
+    for series in planned:
+        if not series.may_overlap:
+            on_outcome(_measure(TRIALS[series.section](series, settings, prefix)))
+    trials = list(_overlapping(planned, settings, prefix))
+    # With their own process groups, the workers get only the pool's SIGTERM after Ctrl-C, and remove their hosts.
+    with multiprocessing.get_context("fork").Pool(settings.lanes, os.setpgrp) as pool:
+        for series, cells, seconds in pool.imap_unordered(_measure, trials):
+            for cell in cells.values():
+                cell.has_overlapped = min(settings.lanes, len(trials)) > 1
+            on_outcome((series, cells, seconds))
+        pool.close()
+        pool.join()
+
+
+def _overlapping(planned: list[Series], settings: Settings, prefix: str) -> Iterator[Trial]:
+    for index, series in enumerate(series for series in planned if series.may_overlap):
+        yield TRIALS[series.section](series, settings, prefix + ascii_lowercase[index])
+
+
+def _measure(trial: Trial) -> Outcome:
+    began_at = time.monotonic()
+    if packages := machine.missing(trial.series, trial.settings.versions):
+        error = f"Packages are missing. To install them, run deploy/need {' '.join(packages)}"
+        cells = {event: Cell(error=error, is_installed=False) for event in trial.series.events}
+    else:
+        cells = repeat(trial, LabError)
+    return trial.series, cells, round(time.monotonic() - began_at)
