@@ -50,6 +50,8 @@ class ClusterTrial(Trial):
         if self.has_fencing:
             self._no_cluster(host).unlink()
         self.lab.run("power", host[1:], "on")
+        # Unlike a real host, it now has another MAC address.
+        self.lab.run("client", "ip", "neigh", "flush", "all")
 
     def fenced_at(self, host: str, since: float) -> float:
         acts = self.lab.power_acts(since)

@@ -11,7 +11,7 @@ from restacks import OursRedis
 from rivals import PacemakerMariadb, PacemakerRedis, Sentinel
 
 from benchlab.cluster import ClusterTrial, wait_for_quiet
-from benchlab.plan import HOST_FAILURES
+from benchlab.plan import FAILURES, HOST_FAILURES
 from benchlab.results import Figures
 
 # Reconnecting clients take CPU time from the hosts.
@@ -25,6 +25,10 @@ class AdvisedRedis(PacemakerRedis):
 
     monitors: ClassVar[dict[str, str]] = {"Master": "20s", "Slave": "60s"}
 
+    def has_taken_over(self, before: str, in_place: bool) -> bool:
+        """A restarted server claims to be the primary before the agent has demoted it and promoted one."""
+        return bool(self.primary()) if in_place else super().has_taken_over(before, in_place)
+
 
 class AdvisedMariadb(PacemakerMariadb):
     """Uses the monitor intervals of the agent's metadata."""
@@ -33,7 +37,7 @@ class AdvisedMariadb(PacemakerMariadb):
 
 
 OURS = {"postgresql": Ours, "redis": OursRedis, "mariadb": OursMariadb}
-# Each with the seconds between its checks of the primary.
+# Each with the seconds between the checks that a failover waits for. MariaDB's replicas elect in theirs.
 PEERS: dict[str, tuple[type[Stack], float]] = {
     "postgresql/pacemaker": (PacemakerWithDefaults, 15),
     "postgresql/patroni": (PatroniWithDefaults, 10),
@@ -41,7 +45,7 @@ PEERS: dict[str, tuple[type[Stack], float]] = {
     "redis/pacemaker": (AdvisedRedis, 20),
     "redis/sentinel": (Sentinel, 1),
     "redis/sentinel-8000": (Sentinel, 1),
-    "mariadb/pacemaker": (AdvisedMariadb, 10),
+    "mariadb/pacemaker": (AdvisedMariadb, 30),
 }
 
 
@@ -52,8 +56,8 @@ class DatabaseTrial(ClusterTrial):
         kind, check_seconds = (OURS[self.series.section], 0.2) if self.series.is_ours else PEERS[self.series.setup]
         host = self._prepare(kind)
         self.last = event, host
-        # Without fencing, the same checks also detect a host failure.
-        if event == "killed" or (event in HOST_FAILURES and not self.has_fencing):
+        delayed = HOST_FAILURES if kind is AdvisedMariadb else ("killed",) if self.has_fencing else FAILURES
+        if event in delayed:
             time.sleep(phase * check_seconds)
         wait_for_quiet()
         clients = Clients(self.lab, self.stack.where, WRITERS, rest=self._tail_seconds(), words=self.stack.words)
@@ -74,7 +78,8 @@ class DatabaseTrial(ClusterTrial):
 
     def _prepare(self, kind: type[Stack]) -> str:
         """Returns the primary of a healthy cluster."""
-        if self.last is None or kind.once:
+        # mysqld_safe restarts a killed server, so that cluster needs no repair.
+        if self.last is None or (kind.once and (kind, self.last[0]) != (AdvisedMariadb, "killed")):
             self.boot()
             self.stack = kind(self.lab)
             if isinstance(self.stack, Sentinel):

@@ -4,6 +4,8 @@ import multiprocessing
 import os
 import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
+from pathlib import Path
 from string import ascii_lowercase
 
 from labs import LabError
@@ -36,14 +38,21 @@ def run(planned: list[Series], settings: Settings, prefix: str, on_outcome: Call
         if not series.may_overlap:
             on_outcome(_measure(TRIALS[series.section](series, settings, prefix)))
     trials = list(_overlapping(planned, settings, prefix))
-    # With their own process groups, the workers get only the pool's SIGTERM after Ctrl-C, and remove their hosts.
-    with multiprocessing.get_context("fork").Pool(settings.lanes, os.setpgrp) as pool:
+    with multiprocessing.get_context("fork").Pool(settings.lanes, _start_lane) as pool:
         for series, cells, seconds in pool.imap_unordered(_measure, trials):
             for cell in cells.values():
                 cell.has_overlapped = min(settings.lanes, len(trials)) > 1
             on_outcome((series, cells, seconds))
         pool.close()
         pool.join()
+
+
+def _start_lane() -> None:
+    # After Ctrl-C, a detached lane gets only the pool's SIGTERM, so no second signal interrupts its cleanup.
+    os.setsid()
+    # The clients get the priority that host-init gives the hosts. Otherwise other lanes' hosts would starve them.
+    with suppress(OSError):
+        Path("/proc/self/autogroup").write_text("-10", encoding="utf8")
 
 
 def _overlapping(planned: list[Series], settings: Settings, prefix: str) -> Iterator[Trial]:
