@@ -2,10 +2,12 @@
 from labs import Lab
 
 class Servers:
+    def ask(self, host: str, text: str) -> str: ...
     def postmaster(self, host: str) -> list[int]: ...
     def kill(self, numbers: list[int]) -> None: ...
 
 class Stack:
+    hosts: tuple[str, ...]
     once: bool
     rest: float
     where: str

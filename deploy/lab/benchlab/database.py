@@ -20,6 +20,21 @@ LIMIT_SECONDS = 120
 SENTINEL_DEFAULT_MS = 30000
 
 
+class AdvisedPaf(PacemakerWithDefaults):
+    """Uses the monitor intervals of PAF's documentation."""
+
+    def has_taken_over(self, before: str, in_place: bool) -> bool:
+        """Commits wait for a standby, which can reconnect long after the promotion."""
+        hosts = [host for host in self.hosts if in_place or host != before]
+        return super().has_taken_over(before, in_place) and any(map(self._has_standby, hosts))
+
+    def _has_standby(self, host: str) -> bool:
+        try:
+            return bool(self.servers.ask(host, "select 1 from pg_stat_replication where state = 'streaming'"))
+        except LabError:
+            return False
+
+
 class AdvisedRedis(PacemakerRedis):
     """Uses the monitor intervals of the agent's metadata."""
 
@@ -39,7 +54,7 @@ class AdvisedMariadb(PacemakerMariadb):
 OURS = {"postgresql": Ours, "redis": OursRedis, "mariadb": OursMariadb}
 # Each with the seconds between the checks that a failover waits for. MariaDB's replicas elect in theirs.
 PEERS: dict[str, tuple[type[Stack], float]] = {
-    "postgresql/pacemaker": (PacemakerWithDefaults, 15),
+    "postgresql/pacemaker": (AdvisedPaf, 15),
     "postgresql/patroni": (PatroniWithDefaults, 10),
     "postgresql/patroni-20000": (Patroni, 1),
     "redis/pacemaker": (AdvisedRedis, 20),
@@ -88,7 +103,7 @@ class DatabaseTrial(ClusterTrial):
         else:
             event, host = self.last
             # PAF needs a new copy of the data before Pacemaker starts, so its rejoin restarts the host.
-            if event in HOST_FAILURES and kind is not PacemakerWithDefaults:
+            if event in HOST_FAILURES and kind is not AdvisedPaf:
                 self.restart_host(host)
             self.stack.rejoin(host)
         return wait("a primary and its standbys", lambda: self.stack.primary() or "", every=0.5, limit=LIMIT_SECONDS)
