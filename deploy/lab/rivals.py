@@ -16,7 +16,7 @@ RECONFIGURE = f"""#!/bin/sh
 # NAME ROLE STATE FROM-IP FROM-PORT TO-IP TO-PORT
 if ip -4 -o addr show dev eth0 | grep -q " $6/"; then
   ip addr add {ADDRESS}/24 dev eth0 2>/dev/null
-  /usr/lib/heartbeat/send_arp -i 50 -r 3 eth0 {ADDRESS} auto not_used not_used 2>/dev/null || arping -c 1 -A -I eth0 {ADDRESS} 2>/dev/null
+  /usr/libexec/heartbeat/send_arp -i 50 -r 3 eth0 {ADDRESS} auto not_used not_used 2>/dev/null || arping -c 1 -A -I eth0 {ADDRESS} 2>/dev/null
 else
   ip addr del {ADDRESS}/24 dev eth0 2>/dev/null
 fi
