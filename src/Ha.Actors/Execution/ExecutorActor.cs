@@ -237,6 +237,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         {
             ApplyCommitted(committed, active.Number);
             FollowHistory(committed.Change);
+            HurryProbesAfter(committed.Change);
         }
 
         DropUnmanaged(changed.View.Cib);
@@ -251,7 +252,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             // intents are out of date.
             case CibChange.RecordIntent intent when committed.Epoch == epoch && _stopReason.Length == 0
                 && _leave is not { IsClosed: true }:
-                var own = intent.OperationsOn(_self).ToList();
+                var own = InProbeOrder([.. intent.OperationsOn(_self)]);
                 var isAwaited = own.Exists(operation => operation.Entry.Operation != OperationName.Monitor);
                 ExpectArrivals(intent);
                 own.ForEach(operation => Begin(operation, isAwaited));
@@ -357,12 +358,12 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         RunNext(intent.ResourceId);
     }
 
-    private void RunNext(string resourceId)
+    private void RunNext(string resourceId, bool isUrgent = false)
     {
         // One operation per resource at a time. Outside an active epoch, only stop, demote and monitor may begin.
         if (_running.Values.Any(running => running.ResourceId == resourceId) || _stoppingCopies.Contains(resourceId)
             || !_queued.TryGetValue(resourceId, out var queue) || !queue.TryPeek(out var next)
-            || (!next.IsHarmless && _view is not { IsActive: true }) || TryPostponeProbe(next.Intent))
+            || (!next.IsHarmless && _view is not { IsActive: true }) || (!isUrgent && TryPostponeProbe(next.Intent)))
         {
             return;
         }

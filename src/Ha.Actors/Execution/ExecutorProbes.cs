@@ -1,5 +1,6 @@
 using Ha.Actors.Transition;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 
 namespace Ha.Actors.Execution;
 
@@ -7,12 +8,17 @@ namespace Ha.Actors.Execution;
 public sealed partial class ExecutorActor
 {
     /// <summary>The resources whose next operation is a probe that waits for others to end, in order.</summary>
-    private readonly Queue<string> _waitingProbes = new();
+    private readonly List<string> _waitingProbes = [];
 
     private int RunningProbes => _running.Values.Count(one => one.Entry.IsProbe);
 
     // The stops of a node without quorum must not wait for the probes of other resources.
     private bool MayRunProbe => _localCib is not null || RunningProbes < LimitStage.MaxProbesPerNode;
+
+    // What runs on this node comes first, because it counts as down until it has been probed.
+    private List<OperationIntent> InProbeOrder(List<OperationIntent> operations) =>
+        operations.Count <= LimitStage.MaxProbesPerNode ? operations
+            : [.. operations.OrderBy(one => _ports.Started.Find(one.ResourceId) is null)];
 
     private bool TryPostponeProbe(OperationIntent intent)
     {
@@ -21,15 +27,31 @@ public sealed partial class ExecutorActor
             return false;
         }
 
-        _waitingProbes.Enqueue(intent.ResourceId);
+        _waitingProbes.Add(intent.ResourceId);
         return true;
     }
 
     private void RunWaitingProbes()
     {
-        while (_waitingProbes.Count > 0 && MayRunProbe)
+        while (_waitingProbes is [var first, ..] && MayRunProbe)
         {
-            RunNext(_waitingProbes.Dequeue());
+            _waitingProbes.RemoveAt(0);
+            RunNext(first);
+        }
+    }
+
+    // The recovery of a service waits for its probes on all nodes, so these do not wait for the limit.
+    private void HurryProbesAfter(CibChange change)
+    {
+        if (_waitingProbes.Count == 0 || change is not CibChange.RecordResult { Failure: not null } failed)
+        {
+            return;
+        }
+
+        var needed = ServiceSet.Of(_view!.Cib.Configuration, failed.ResourceId)?.Needs ?? [failed.ResourceId];
+        foreach (var resource in needed.Where(_waitingProbes.Remove))
+        {
+            RunNext(resource, isUrgent: true);
         }
     }
 }

@@ -273,14 +273,18 @@ internal sealed class EventLog
     } && entry.Interval == TimeSpan.Zero;
 
     private static bool IsReportable(CibChange.RecordResult result) =>
-        result.Failure is not null
-        || result.Entry is { Operation: not OperationName.Monitor } or { Status: OperationStatus.Timeout };
+        HasFailed(result) || result.Entry.Operation != OperationName.Monitor;
+
+    // A failed probe raises no fail count, but causes a recovery. One that only finds the software missing does not.
+    private static bool HasFailed(CibChange.RecordResult result) => result.Failure is not null
+        || result.Entry is { Status: OperationStatus.Timeout }
+            or { IsProbe: true, Status: OperationStatus.Error, ExitCode: not OcfExit.NotInstalled };
 
     private static EventReply OfResult(CibChange.RecordResult result)
     {
         var entry = result.Entry;
         var seconds = (entry.ExecTimeMs / 1000.0).ToString("0.000", CultureInfo.InvariantCulture);
-        var end = result.Failure is null && entry.Status != OperationStatus.Timeout
+        var end = !HasFailed(result)
             ? $"ok {seconds}s"
             : entry.Status == OperationStatus.Timeout && entry.ExitReason.Contains("timed out", StringComparison.Ordinal)
                 ? $"failed: {entry.ExitReason}"

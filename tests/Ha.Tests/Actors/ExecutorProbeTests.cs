@@ -16,7 +16,7 @@ public sealed class ExecutorProbeTests : PatientTestKit, IResourceAgents
     private readonly TaskCompletionSource<AgentResult> _probeResult = new();
 
     [Fact]
-    public async Task Probes_run_32_at_once_delay_no_start_and_share_log_entries()
+    public async Task Probes_run_32_at_once_delay_no_start_or_recovery_and_share_log_entries()
     {
         var replica = CreateTestProbe();
         var config = new ReplicaConfig("n1", "x", "cluster", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10), 0);
@@ -28,9 +28,9 @@ public sealed class ExecutorProbeTests : PatientTestKit, IResourceAgents
         replica.ExpectMsg<ReplicaMessage.Subscribe>();
         var intents = Enumerable.Range(0, 100).Select(at => Samples.Intent("n1", $"r{at}", "monitor", $"{at}:1:7:x"))
             .Append(Samples.Intent("n1", "vip", "start", "100:1:0:x"));
+        var view = new ReplicaView("n1", Cib.Empty, new EpochState.Active(3, ["n1"], "n1"), 101, ["n1"]);
         executor.Tell(new ReplicaEvent.StateChanged(
-            new ReplicaView("n1", Cib.Empty, new EpochState.Active(3, ["n1"], "n1"), 101, ["n1"]),
-            [.. intents.Select((intent, at) => new CommittedChange(3, at + 1, $"c{at}", "n1", intent, ""))]));
+            view, [.. intents.Select((intent, at) => new CommittedChange(3, at + 1, $"c{at}", "n1", intent, ""))]));
 
         var report = Assert.IsType<CibChange.ReportNode>(replica.ExpectMsg<ReplicaMessage.Propose>().Change);
         Assert.Equal(101, report.RunningOperations.Count);
@@ -42,6 +42,10 @@ public sealed class ExecutorProbeTests : PatientTestKit, IResourceAgents
         }
 
         Assert.Equal(0, _begun.Reader.Count);
+
+        var failure = Samples.Result("n2", "r99", "monitor", 7, "1:1:0:x", new OperationFailure(false), 1000);
+        executor.Tell(new ReplicaEvent.StateChanged(view, [new CommittedChange(3, 102, "f", "n2", failure, "")]));
+        Assert.Equal("r99", (await _begun.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1))).ResourceId);
 
         _probeResult.SetResult(new AgentResult(OperationStatus.Done, OcfExit.NotRunning, "", TimeSpan.Zero));
         var batches = new List<CibChange.RecordNotRunning>();

@@ -1,6 +1,8 @@
 using Ha.Actors.Execution;
+using Ha.Actors.Replication;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.Node.Events;
 using Ha.Resources.Agents;
 
 namespace Ha.Tests.InformationBase;
@@ -54,6 +56,21 @@ public sealed class ProbeEntryTests
             new CibChange.ForgetHistory("alpha", "vip", null), Samples.Intent("alpha", "vip", "monitor", "1:3:7:x"));
 
         Assert.Equal(probing.Status.Nodes, Apply(probing, ResultRules.BatchOf([ResultOf(probe, 0)])).Status.Nodes);
+    }
+
+    [Theory]
+    [InlineData(1, "monitor vip on alpha failed: exit code 1")]
+    [InlineData(5, null)]
+    [InlineData(7, null)]
+    public void A_probe_that_causes_a_recovery_is_an_event(int exitCode, string? expected)
+    {
+        var result = ResultRules.Record(
+            Operation("alpha", "vip", "monitor", "1:1:7:x"), new(OperationStatus.Done, exitCode, "", TimeSpan.Zero),
+            "alpha", isStartFailureFatal: true, now: 2000);
+        var events = new EventLog();
+        events.Add([new CommittedChange(1, 1, "r", "alpha", result, "")], DateTimeOffset.UnixEpoch);
+
+        Assert.Equal(expected, events.After(0).SingleOrDefault()?.Text);
     }
 
     [Fact]
