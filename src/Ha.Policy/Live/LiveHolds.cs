@@ -23,7 +23,7 @@ internal sealed class LiveHolds
     private readonly Dictionary<string, List<PolicyAction>> _probes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _reprobed = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HashSet<string>> _known = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _probingRemoved = new(StringComparer.Ordinal);
+    private readonly RemovedProbes _removedProbes;
     private readonly List<PolicyAction> _cloneStarts = [];
     private readonly List<FailureStreak> _streaks;
     private readonly Dictionary<PolicyNode, UnfencingReport> _unfencing;
@@ -40,6 +40,7 @@ internal sealed class LiveHolds
         _run = run;
         _unfencing = UnfenceableNodes.ReportsOf(run);
         _failedFencings = new FailedFencings(run);
+        _removedProbes = new RemovedProbes(run, status);
         _streaks = streaks.FindAll(streak => streak.RetryAt > run.Now && streak.Count > 1);
         _streaks.ForEach(streak => run.Recheck(streak.RetryAt, "back-off after repeated failures"));
         Migrations = LiveMigrations.Of(status.Nodes);
@@ -188,9 +189,8 @@ internal sealed class LiveHolds
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), probes));
         }
 
-        if (_probingRemoved.Contains(node.Name))
+        if (_removedProbes.DelayStop(resource, node))
         {
-            // A removed resource that is still running there may depend on this one.
             holds.Add(new Hold(new Why(Cause.WaitsForProbe, $"the probes on {node.Name} have not finished yet"), null));
         }
 
@@ -403,7 +403,7 @@ internal sealed class LiveHolds
                     }
                     else if (entry.Operation == Tasks.Monitor && _run.Find(history.ResourceId) is { IsRemoved: true })
                     {
-                        _probingRemoved.Add(state.Name);
+                        _removedProbes.Add(state, history.ResourceId);
                     }
                 }
                 else
