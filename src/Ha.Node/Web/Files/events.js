@@ -1,7 +1,7 @@
 // What happened, newest first; what happened together stands together, and can be played again.
 
 import { fill, h, icon } from './dom.js';
-import { ask, follow, status } from './node.js';
+import { ask, follow } from './node.js';
 import { clock, count, day, ofEvent, span } from './words.js';
 import { Replay } from './replay.js';
 
@@ -140,7 +140,7 @@ function story(one, index) {
     h('summary', { 'data-key': `story ${one.from}` }, icon(ofEvent(first)), h('time', { datetime: first.at }, when),
       h('b', {}, first.text),
       one.events.length > 1 && h('span', { class: 'soft' }, `${all.length} events${length >= 1 ? ` in ${span(length)}` : ''}`)),
-    one.events.length > 1 && status && h('a', { class: 'again', href: `#events/${one.from}/${one.to}` }, icon('play'), 'Replay'),
+    one.events.length > 1 && h('a', { class: 'again', href: `#events/${one.from}/${one.to}` }, icon('play'), 'Replay'),
     lines);
 }
 
