@@ -48,7 +48,7 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
 
     /// <summary>True if the process has the group, or the group lists the user.</summary>
     public bool IsIn(string group, IAccounts accounts) =>
-        Groups.Prepend(GroupId).Any(id => accounts.IsInGroup(UserId, id, group));
+        accounts.IsInGroup(UserId, [GroupId, .. Groups], group);
 
     /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>
     public string Principal(IAccounts accounts) => accounts.NameOf(UserId) ?? $"uid {UserId}";
@@ -71,39 +71,9 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
 /// <summary>Looks up this host's users and groups.</summary>
 internal interface IAccounts
 {
-    /// <summary>True if the group is the user's primary group or lists the user as a member.</summary>
-    bool IsInGroup(int userId, int groupId, string group);
+    /// <summary>True if the group has one of the given IDs, or lists the user as a member.</summary>
+    bool IsInGroup(int userId, int[] groupIds, string group);
 
     /// <summary>Returns the user's name, or null if the user ID is unknown.</summary>
     string? NameOf(int userId);
-}
-
-/// <summary>Reads users and groups from /etc/passwd and /etc/group.</summary>
-internal sealed class FileAccounts(string passwd = "/etc/passwd", string groups = "/etc/group") : IAccounts
-{
-    /// <inheritdoc/>
-    public bool IsInGroup(int userId, int groupId, string group)
-    {
-        var name = NameOf(userId);
-        return Lines(groups).Any(fields => fields.Length >= 4 && fields[0] == group
-            && (fields[2] == groupId.ToString(System.Globalization.CultureInfo.InvariantCulture)
-                || (name is not null && fields[3].Split(',').Contains(name, StringComparer.Ordinal))));
-    }
-
-    /// <inheritdoc/>
-    public string? NameOf(int userId)
-    {
-        var id = userId.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        return Lines(passwd).Where(fields => fields.Length >= 3 && fields[2] == id).Select(fields => fields[0])
-            .FirstOrDefault();
-    }
-
-    /// <summary>Returns a group's ID, or null if the group does not exist.</summary>
-    public int? GroupId(string group) =>
-        Lines(groups).Where(fields => fields.Length >= 3 && fields[0] == group)
-            .Select(fields => int.TryParse(fields[2], out var id) ? id : (int?)null)
-            .FirstOrDefault();
-
-    private static IEnumerable<string[]> Lines(string path) =>
-        File.Exists(path) ? File.ReadLines(path).Select(line => line.Split(':')) : [];
 }

@@ -199,10 +199,10 @@ internal sealed class ApiServer : IAsyncDisposable
 
     private static void SetClientGroup(string path)
     {
-        if (new FileAccounts().GroupId("haclient") is { } group)
+        if (NameService.Group(PeerCredentials.ClientGroup)?.GroupId is { } group)
         {
             // If the daemon lacks permission to change the group, only its own user can connect.
-            _ = Libc.chown(path, uint.MaxValue, (uint)group);
+            _ = Libc.chown(path, uint.MaxValue, group);
         }
     }
 }

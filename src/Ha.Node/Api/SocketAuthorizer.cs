@@ -33,7 +33,7 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
 
     /// <summary>Creates an authorizer that allows root, the daemon's user and members of haclient.</summary>
     public static SocketAuthorizer OfHost(AccessLog? log = null) =>
-        new(new FileAccounts(), PeerCredentials.OwnUserId, log);
+        new(new HostAccounts(), PeerCredentials.OwnUserId, log);
 
     /// <summary>Accepts a connection, or sends an error and closes it.</summary>
     public async Task Admit(ConnectionContext connection, ConnectionDelegate next)

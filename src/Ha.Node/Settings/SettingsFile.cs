@@ -23,8 +23,8 @@ internal static class SettingsFile
     /// <summary>Lets the group haclient read the file, if the group exists.</summary>
     public static void Share(string path, UnixFileMode others = UnixFileMode.None)
     {
-        var isShared = new FileAccounts().GroupId(PeerCredentials.ClientGroup) is { } group
-            && Libc.chown(path, uint.MaxValue, (uint)group) == 0;
+        var isShared = NameService.Group(PeerCredentials.ClientGroup)?.GroupId is { } group
+            && Libc.chown(path, uint.MaxValue, group) == 0;
         File.SetUnixFileMode(
             path,
             UnixFileMode.UserRead | UnixFileMode.UserWrite | others

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.InteropServices;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
 
@@ -8,14 +7,13 @@ namespace Ha.Resources.Checks;
 /// <summary>Chooses the user for check and notify scripts: the configured one, or else, as in keepalived,
 /// keepalived_script if that user exists and root otherwise. A script that a non-root user could modify is never run as
 /// root. Source: script_user and enable_script_security in keepalived.conf(5).</summary>
-internal static unsafe class ScriptAccount
+internal static class ScriptAccount
 {
     /// <summary>The default user, if it exists.</summary>
     public const string DefaultUser = "keepalived_script";
 
     private const string SetPrivileges = "/usr/bin/setpriv";
     private static readonly Lazy<string> s_default = new(() => Find(DefaultUser) is null ? "root" : DefaultUser);
-    private static readonly Lock s_gate = new();
     private static readonly ConcurrentDictionary<string, (uint User, uint Group)> s_known = new(StringComparer.Ordinal);
 
     /// <summary>True if this host has the user <see cref="DefaultUser"/>.</summary>
@@ -64,26 +62,6 @@ internal static unsafe class ScriptAccount
             return known;
         }
 
-        // getpwnam returns a static buffer that the next call overwrites.
-        lock (s_gate)
-        {
-            var entry = (Account*)Libc.getpwnam(name);
-            if (entry is null)
-            {
-                return null;
-            }
-
-            return s_known[name] = (entry->UserId, entry->GroupId);
-        }
-    }
-
-    /// <summary>The leading fields of struct passwd.</summary>
-    [StructLayout(LayoutKind.Sequential)]
-    private struct Account
-    {
-        public nint Name;
-        public nint Password;
-        public uint UserId;
-        public uint GroupId;
+        return NameService.User(name) is { } entry ? s_known[name] = (entry.UserId, entry.GroupId) : null;
     }
 }

@@ -44,7 +44,13 @@ internal static unsafe partial class Libc
     public static partial int getpriority(int kind, uint id);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    public static partial void* getpwnam(string name);
+    public static partial int getgrnam_r(string name, void* entry, byte* buffer, nuint size, void** found);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int getpwnam_r(string name, void* entry, byte* buffer, nuint size, void** found);
+
+    [LibraryImport("libc")]
+    public static partial int getpwuid_r(uint id, void* entry, byte* buffer, nuint size, void** found);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     public static partial uint if_nametoindex(string name);

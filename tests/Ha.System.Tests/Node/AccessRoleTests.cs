@@ -159,7 +159,7 @@ public sealed class AccessRoleTests : IAsyncLifetime
 
     private sealed class Ana : IAccounts
     {
-        public bool IsInGroup(int userId, int groupId, string group) => group is "haclient" or "ops";
+        public bool IsInGroup(int userId, int[] groupIds, string group) => group is "haclient" or "ops";
 
         public string? NameOf(int userId) => "ana";
     }

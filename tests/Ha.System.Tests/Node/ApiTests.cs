@@ -399,14 +399,14 @@ public sealed class ApiTests : IAsyncLifetime
 
     private sealed class NoAccounts : IAccounts
     {
-        public bool IsInGroup(int userId, int groupId, string group) => false;
+        public bool IsInGroup(int userId, int[] groupIds, string group) => false;
 
         public string? NameOf(int userId) => null;
     }
 
     private sealed class OneAccount : IAccounts
     {
-        public bool IsInGroup(int userId, int groupId, string group) => group == "haclient";
+        public bool IsInGroup(int userId, int[] groupIds, string group) => group == "haclient";
 
         public string? NameOf(int userId) => "ana";
     }

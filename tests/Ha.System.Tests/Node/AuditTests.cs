@@ -77,7 +77,8 @@ public sealed class AuditTests : IAsyncLifetime
     public async Task Whoever_is_turned_away_is_in_the_journal_once_a_minute()
     {
         var log = new AccessLog(Write, TimeProvider.System);
-        await using var node = await TestNode.Start(new SocketAuthorizer(new FileAccounts("/dev/null", "/dev/null"), ownUserId: -1, log), log);
+        await using var node = await TestNode.Start(
+            new SocketAuthorizer(new HostAccounts(_ => null, _ => null), ownUserId: -1, log), log);
         File.SetUnixFileMode(node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
         for (var time = 0; time < 20; time++)
         {
@@ -136,7 +137,7 @@ public sealed class AuditTests : IAsyncLifetime
 
     private sealed class Ana : IAccounts
     {
-        public bool IsInGroup(int userId, int groupId, string group) => group == "haclient";
+        public bool IsInGroup(int userId, int[] groupIds, string group) => group == "haclient";
 
         public string? NameOf(int userId) => "ana";
     }

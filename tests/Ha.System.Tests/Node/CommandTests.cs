@@ -482,7 +482,7 @@ public sealed class CommandTests : IAsyncLifetime
 
     private sealed class Nobody : Ha.Api.IAccounts
     {
-        public bool IsInGroup(int userId, int groupId, string group) => false;
+        public bool IsInGroup(int userId, int[] groupIds, string group) => false;
 
         public string? NameOf(int userId) => null;
     }

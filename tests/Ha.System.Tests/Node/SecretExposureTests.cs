@@ -96,8 +96,7 @@ public sealed class SecretExposureTests : IDisposable
     [Fact]
     public void A_supplementary_group_of_the_process_gives_access()
     {
-        File.WriteAllText($"{_directory}/group", "haclient:x:189:\n");
-        var accounts = new FileAccounts("/nonexistent", $"{_directory}/group");
+        var accounts = new HostAccounts(_ => null, name => name == "haclient" ? new(189, []) : null);
         Assert.False(new PeerCredentials(1, 1000, 1000).MayUseApi(0, accounts));
         Assert.True(new PeerCredentials(1, 1000, 1000) { Groups = [4, 189] }.MayUseApi(0, accounts));
     }
