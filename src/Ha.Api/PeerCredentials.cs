@@ -53,6 +53,35 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
     /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>
     public string Principal(IAccounts accounts) => accounts.NameOf(UserId) ?? $"uid {UserId}";
 
+    /// <summary>Returns the account and, for root, the user who logged in and then used sudo or su.</summary>
+    /// <remarks>Any process can set a login UID that is still unset, so only that of a root process counts. A daemon
+    /// that was started by hand passes its own login UID on to its agents, so that value does not count either.
+    /// </remarks>
+    public Author AuthorOf(IAccounts accounts, string proc = "/proc")
+    {
+        var login = UserId == 0 ? LoginUserId($"{proc}/{ProcessId}") : null;
+        if (login is not { } id || id == LoginUserId($"{proc}/self"))
+        {
+            return new Author(Principal(accounts), null);
+        }
+
+        return new Author(Principal(accounts), accounts.NameOf((int)id) ?? $"uid {id}");
+    }
+
+    // Null for root, for a process without a login, and on a kernel without audit support.
+    private static uint? LoginUserId(string process)
+    {
+        try
+        {
+            return uint.TryParse(File.ReadAllText($"{process}/loginuid"), out var id) && id is not (0 or uint.MaxValue)
+                ? id : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     private static ValueList<int> GroupsOf(Socket socket)
     {
         var ids = new int[MaxGroups];

@@ -245,6 +245,9 @@ internal sealed record EventReply
     /// <summary>The user who caused the event; empty if the cluster acted on its own.</summary>
     public string Who { get; init; } = "";
 
+    /// <summary>The user who became root through sudo or su; omitted if there is none.</summary>
+    public string? Login { get; init; }
+
     /// <summary>The reason that the user gave; empty if none.</summary>
     public string Why { get; init; } = "";
 }

@@ -21,7 +21,11 @@ internal sealed record RevisionsReply
 /// <param name="Who">The author; empty if this node was offline at the time.</param>
 /// <param name="From">The node on which the change was made; empty if unknown.</param>
 /// <param name="Why">The reason that the author gave.</param>
-internal sealed record RevisionReply(long Revision, string At, string Who, string From, string Why);
+internal sealed record RevisionReply(long Revision, string At, string Who, string From, string Why)
+{
+    /// <summary>The user who became root through sudo or su; omitted if there is none.</summary>
+    public string? Login { get; init; }
+}
 
 /// <summary>The configuration of one revision, wrapped in a CIB whose status is empty. Schema
 /// ha/configuration/1.</summary>

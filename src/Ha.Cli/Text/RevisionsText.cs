@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Hocon;
 
@@ -15,7 +16,7 @@ internal static class RevisionsText
             return "This node has no stored revision of the configuration. Run 'ha apply' to create one.\n";
         }
 
-        var who = Math.Max(4, reply.Revisions.Max(item => Shown(item.Who).Length));
+        var who = Math.Max(4, reply.Revisions.Max(item => UserOf(item).Length));
         var from = Math.Max(4, reply.Revisions.Max(item => Shown(item.From).Length));
         var text = new StringBuilder();
         void Line(string revision, string at, string by, string on, string why) => text.Append(PlainText.Line(
@@ -26,11 +27,13 @@ internal static class RevisionsText
         {
             Line(
                 item.Revision.ToString(CultureInfo.InvariantCulture) + (item.Revision == reply.Current ? " *" : ""),
-                $"{item.At[..10]} {item.At[11..19]}Z", Shown(item.Who), Shown(item.From), item.Why);
+                $"{item.At[..10]} {item.At[11..19]}Z", UserOf(item), Shown(item.From), item.Why);
         }
 
         return text.Append("* is the current revision. Run 'ha history REV' to see what a revision changed, or 'ha rollback REV' to restore it.\n").ToString();
     }
+
+    private static string UserOf(RevisionReply item) => Shown(new Author(item.Who, item.Login).Text);
 
     private static string Shown(string text) => text.Length == 0 ? "-" : PlainText.Line(text);
 }

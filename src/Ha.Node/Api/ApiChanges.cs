@@ -232,9 +232,10 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, bool isAgent, CancellationToken cancel)
     {
+        var account = Author.Parse(principal).Account;
         for (var tries = 1; ; tries++)
         {
-            var stampError = ChangeStamping.Stamp(node.View.Cib, change, principal, now(), out var stamped);
+            var stampError = ChangeStamping.Stamp(node.View.Cib, change, account, now(), out var stamped);
             var (whole, nodeError) = NodeCompletion.Of(node.View, WithCibadminEdits(stamped));
             stampError ??= nodeError;
             var nextChange = node.NextChange(cancel);

@@ -67,7 +67,7 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
 
     private async Task<bool> TryAnswer(HttpContext context, ProcedureRequest request, bool mayRepeat)
     {
-        var (view, now, user) = (node.View, changes.Now, ApiServer.PrincipalOf(context));
+        var (view, now, user) = (node.View, changes.Now, ApiServer.AccountOf(context));
         if (mayRepeat && view.Epoch is EpochState.Inactive { IsQuorate: true })
         {
             return false;

@@ -23,7 +23,10 @@ internal sealed class ApiRevisions(INodeGateway node)
                 Revisions =
                 [
                     .. found.Items.OfType<PastRevision>().Select(item => new RevisionReply(
-                        item.Number, ReplyTime.Of(item.At), item.Who, item.From, item.Why)),
+                        item.Number, ReplyTime.Of(item.At), Author.Parse(item.Who).Account, item.From, item.Why)
+                    {
+                        Login = Author.Parse(item.Who).Login,
+                    }),
                 ],
                 Trouble = found.Error.Length > 0 ? found.Error : null,
             },

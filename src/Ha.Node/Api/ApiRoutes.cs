@@ -75,7 +75,7 @@ internal sealed class ApiRoutes
             context,
             new AccessReply
             {
-                Name = ApiServer.PrincipalOf(context),
+                Name = ApiServer.AccountOf(context),
                 Role = AccessRoles.Name(ApiServer.RoleOf(context, _node.View.Cib.Configuration)),
             },
             ReplyJson.Default.AccessReply)));

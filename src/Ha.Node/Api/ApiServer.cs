@@ -100,9 +100,12 @@ internal sealed class ApiServer : IAsyncDisposable
     internal static Task Refuse(HttpContext context, int status, int code, string text) =>
         WriteNow(context, new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply, status);
 
-    /// <summary>Returns the name of the user who made the request.</summary>
+    /// <summary>Returns the <see cref="Author.Text"/> of the user who made the request.</summary>
     internal static string PrincipalOf(HttpContext context) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items["principal"] as string ?? "unknown";
+
+    /// <summary>Returns the account or token that made the request.</summary>
+    internal static string AccountOf(HttpContext context) => Author.Parse(PrincipalOf(context)).Account;
 
     /// <summary>Returns the client's socket credentials, or null if there are none.</summary>
     internal static PeerCredentials? PeerOf(HttpContext context) =>

@@ -65,7 +65,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 IsFromDrbd = resource == DrbdCaller,
                 IsFromPackage = resource == PackageCaller,
                 LastChange = node.LastRevision is { } last
-                    ? (last.At.ToUnixTimeSeconds(), last.Who, last.From) : (0, "", ""),
+                    ? (last.At.ToUnixTimeSeconds(), Author.Parse(last.Who).Account, last.From) : (0, "", ""),
                 Agents = () => BuiltInAgents.Catalog,
                 Reachable = view.IsActive ? null : view.LinkMembers,
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),

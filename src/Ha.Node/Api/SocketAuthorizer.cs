@@ -58,7 +58,7 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
 
         try
         {
-            connection.Items["principal"] = peer.Principal(accounts);
+            connection.Items["principal"] = peer.AuthorOf(accounts).Text;
             connection.Items[PeerItem] = peer;
             connection.Items[SocketItem] = connection.LocalEndPoint?.ToString();
             connection.Items[RoleItem] = (Configuration configuration) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Api;
 using Ha.Api.Replies;
 using Ha.History;
 
@@ -23,7 +24,7 @@ internal static class EventConverter
         Node = reply.Node,
         Resource = reply.Resource,
         Text = Truncate(reply.Text),
-        Who = reply.Who,
+        Who = new Author(reply.Who, reply.Login).Text,
         Why = Truncate(reply.Why),
     };
 
@@ -39,7 +40,8 @@ internal static class EventConverter
         Resource = stored.Resource,
         Text = stored.Text,
         Cause = "",
-        Who = stored.Who,
+        Who = Author.Parse(stored.Who).Account,
+        Login = Author.Parse(stored.Who).Login,
         Why = stored.Why,
     };
 

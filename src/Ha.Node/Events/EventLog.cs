@@ -91,8 +91,8 @@ internal sealed class EventLog
                         .Select(news => New("member", news.Text) with { Node = news.Node, Code = news.Code }));
                 foreach (var item in items.Take((int)NumbersPerChange))
                 {
-                    var (who, why) = (EventOrigin.WhoOf(committed), EventOrigin.ReasonOf(committed.Change));
-                    Add(item with { Who = who, Why = why }, happened);
+                    var (who, why) = (EventOrigin.AuthorOf(committed), EventOrigin.ReasonOf(committed.Change));
+                    Add(item with { Who = who.Account, Login = who.Login, Why = why }, happened);
                 }
             }
 
@@ -221,12 +221,12 @@ internal sealed class EventLog
         CibChange.StartEpoch or CibChange.ReportNode => [],
         CibChange.LeaveNode leave => [New("member", $"{leave.Node} left cleanly") with { Node = leave.Node, Code = EventCodes.NodeLeft }],
         CibChange.RequestFencing request =>
-            [New("fence", $"fencing of {request.Record.Target} requested: {request.Record.Reason}") with { Node = request.Record.Target }],
+            [New("fence", $"fencing of {request.Record.Target} requested{EventOrigin.ByLogin(committed)}: {request.Record.Reason}") with { Node = request.Record.Target }],
         CibChange.RecordFencing { State: FencingState.Succeeded } done =>
             [New("fence", $"fencing of {fenced} succeeded using {done.Device}") with { Node = fenced, Code = EventCodes.NodeFenced }],
         CibChange.RecordFencing done => [New("fence", $"fencing of {fenced} failed: {done.Error}") with { Node = fenced }],
         CibChange.ConfirmOff confirm =>
-            [New("fence", AlertChecks.TextOf(confirm))
+            [New("fence", AlertChecks.TextOf(confirm with { Person = EventOrigin.AuthorOf(committed).Text }))
                 with { Node = confirm.Node, Code = EventCodes.NodeConfirmedOff }],
         _ => OfOperations(committed.Change),
     };

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api;
 using Ha.Api.Health;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
@@ -8,8 +9,16 @@ namespace Ha.Node.Events;
 /// <summary>Extracts the author and the reason from a change.</summary>
 internal static class EventOrigin
 {
-    /// <summary>Returns the user who made a change, or an empty string if the cluster made it.</summary>
-    public static string WhoOf(CommittedChange committed) => committed.Change switch
+    /// <summary>Returns the user who made a change. The account is empty if the cluster made it.</summary>
+    public static Author AuthorOf(CommittedChange committed) =>
+        Author.Parse(PlainText.Line(committed.Principal)) is { Login: not null } author
+            ? author : new Author(WhoOf(committed), null);
+
+    /// <summary>Returns " by AUTHOR" if a user made the change through sudo or su, and otherwise nothing.</summary>
+    public static string ByLogin(CommittedChange committed) =>
+        AuthorOf(committed) is { Login: not null } author ? $" by {author.Text}" : "";
+
+    private static string WhoOf(CommittedChange committed) => committed.Change switch
     {
         CibChange.SetProperty set when ConditionChange.Of(set) is not null => "",
         CibChange.SetConfiguration or CibChange.SetMeta or CibChange.SetProperty or CibChange.RequestMove

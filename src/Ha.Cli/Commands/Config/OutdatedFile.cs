@@ -47,7 +47,7 @@ internal static class OutdatedFile
         var history = await client.Get("v1/revisions", ReplyJson.Default.RevisionsReply, cancel);
         var author = history.Value?.Revisions.FirstOrDefault(one => one.Revision == undone[^1])
             is { Who.Length: > 0 } found
-            ? $" (applied by {found.Who}{(found.From.Length > 0 ? $" on {found.From}" : "")})" : "";
+            ? $" (applied by {new Author(found.Who, found.Login).Text}{(found.From.Length > 0 ? $" on {found.From}" : "")})" : "";
         return $"{path} appears to be based on an older revision, because it undoes changes of revision {undone[^1]}{author}. "
             + $"Run 'ha history {undone[^1]}' to see those changes, or 'ha config show' to get the current file.";
     }
