@@ -17,6 +17,8 @@ internal sealed record ApiResult<T>(T? Value, ErrorReply? Error)
 /// <summary>HTTP client for the local daemon's Unix socket, which is open to root and members of haclient.</summary>
 internal sealed class NodeClient : IDisposable
 {
+    public const string DefaultSocket = "/run/ha/api.sock";
+
     private const string OutcomeUnknown = "The change may or may not take effect. Run 'ha status' to check.";
 
     private readonly HttpClient _http;
@@ -130,11 +132,22 @@ internal sealed class NodeClient : IDisposable
             : new ErrorReply
             {
                 Code = ExitCode.Unreachable,
-                Text = $"Cannot connect to the ha daemon at {_socket}. "
-                    + (new FileInfo("/etc/systemd/system/ha.service").LinkTarget == "/dev/null"
-                        ? "ha.service is masked, as after an unfinished takeover or a return to Pacemaker. To let ha manage the cluster, run 'ha takeover' on all nodes."
-                        : "Run 'systemctl status ha' to check that it is running."),
+                Text = $"Cannot connect to the ha daemon at {_socket}. {AdviceWithoutDaemon(_socket)}",
             };
+
+    /// <summary>Returns what to do if no daemon listens on a socket.</summary>
+    internal static string AdviceWithoutDaemon(string socket, string etc = "/etc")
+    {
+        if (new FileInfo($"{etc}/systemd/system/ha.service").LinkTarget == "/dev/null")
+        {
+            return "ha.service is masked, as after an unfinished takeover or a return to Pacemaker. To let ha manage the cluster, run 'ha takeover' on all nodes.";
+        }
+
+        const string Check = "Run 'systemctl status ha' to check that it is running.";
+        return socket == DefaultSocket && !File.Exists($"{etc}/ha/nodes.conf") && !File.Exists($"{etc}/corosync/authkey")
+            ? $"{Check} If this host is not in a cluster yet, create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN'."
+            : Check;
+    }
 
     private static ErrorReply ErrorOf(HttpRequestMessage request, HttpStatusCode status, byte[] body)
     {

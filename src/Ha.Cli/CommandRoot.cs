@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ha.Api;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli;
@@ -7,7 +8,7 @@ namespace Ha.Cli;
 internal sealed class CommandRoot : RootCommand
 {
     /// <summary>The default path of the daemon's API socket.</summary>
-    public const string DefaultSocket = "/run/ha/api.sock";
+    public const string DefaultSocket = NodeClient.DefaultSocket;
 
     private static readonly Option<bool> s_json = new("--json")
     {

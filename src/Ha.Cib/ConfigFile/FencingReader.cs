@@ -8,10 +8,10 @@ namespace Ha.InformationBase.ConfigFile;
 /// its targets and delays stored in Pacemaker's pcmk_* parameters.</summary>
 internal static class FencingReader
 {
-    private const string HostList = "pcmk_host_list";
-    private const string HostMapName = "pcmk_host_map";
-    private const string DelayBase = "pcmk_delay_base";
-    private const string DelayMax = "pcmk_delay_max";
+    public const string HostList = "pcmk_host_list";
+    public const string HostMapName = "pcmk_host_map";
+    public const string DelayBase = "pcmk_delay_base";
+    public const string DelayMax = "pcmk_delay_max";
 
     public static Primitive DeviceOf(string id, FileScope body)
     {

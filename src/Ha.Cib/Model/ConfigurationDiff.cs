@@ -15,7 +15,7 @@ public static class ConfigurationDiff
     public static ValueList<string> Of(Configuration before, Configuration after)
     {
         var lines = new List<(string Path, string Line)>();
-        Compare(lines, "", ConfigurationTree.Of(before), ConfigurationTree.Of(after));
+        Compare(lines, "", FencingKeys.In(ConfigurationTree.Of(before)), FencingKeys.In(ConfigurationTree.Of(after)));
         return lines.OrderBy(line => line.Path, StringComparer.Ordinal).Select(line => line.Line).ToValueList();
     }
 
@@ -56,7 +56,7 @@ public static class ConfigurationDiff
                 or "constraints.order" or "constraints.ticket" or "cluster.properties";
             var was = before.Get(name) ?? (isSection && after.Get(name) is HoconObject ? HoconWriter.Object([]) : null);
             var next = after.Get(name) ?? (isSection && was is HoconObject ? HoconWriter.Object([]) : null);
-            if (was is HoconObject left && next is HoconObject right)
+            if (was is HoconObject left && next is HoconObject right && name != FencingKeys.TargetMap)
             {
                 Compare(lines, inner, left, right);
             }
@@ -95,6 +95,8 @@ public static class ConfigurationDiff
             HoconWriter.Text("*****"),
         HoconScalar scalar when EmbeddedSecrets.AreIn(scalar.Text) =>
             HoconWriter.Text(EmbeddedSecrets.Hidden(scalar.Text)),
+        HoconArray list when name == "recipients" => HoconWriter.List(
+            list.Items.Select(item => HoconWriter.Text(EmbeddedSecrets.HostOnly(item.AsText() ?? "")))),
         HoconArray list when EmbeddedSecrets.AreIn(HoconWriter.Line(list)) => HoconWriter.Text("*****"),
         _ => value,
     };

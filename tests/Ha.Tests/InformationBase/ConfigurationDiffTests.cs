@@ -17,6 +17,16 @@ public sealed class ConfigurationDiffTests
         groups { web { members = [vip, nginx] } }
         """;
 
+    [Fact]
+    public void A_webhook_is_shown_without_its_path()
+    {
+        static Configuration With(string token) =>
+            Read($"{Before}\nalerts.chat {{ path = /bin/true, recipients = [\"https://example.org/{token}\"] }}");
+        const string Shown = "[\"https://example.org/*****\"]";
+        Assert.Contains(Shown, ConfigurationDiff.Of(Read(Before), With("a")).Single(), StringComparison.Ordinal);
+        Assert.EndsWith($"{Shown} → {Shown}", ConfigurationDiff.Of(With("a"), With("b")).Single(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("", "")]
     [InlineData("resources.nginx.op.monitor.interval = 10s", "~ resources.nginx.op.monitor.interval 15s → 10s")]
@@ -33,6 +43,10 @@ public sealed class ConfigurationDiffTests
     [InlineData(
         "constraints.location.l { rsc = web, node = alpha, score = 50 }",
         "+ constraints.location.l { rsc = web, node = alpha, score = 50 }")]
+    [InlineData("fencing.f.target-map { alpha = 3, beta = 4 }", "+ fencing.f.target-map { alpha = 3, beta = 4 }")]
+    [InlineData("fencing.f.targets = [beta, alpha]", "~ fencing.f.targets [alpha, beta] → [beta, alpha]")]
+    [InlineData("fencing.f.delay-base = 5s", "+ fencing.f.delay-base 5s")]
+    [InlineData("fencing.f.params.pcmk_delay_base = \"alpha:5s\"", "+ fencing.f.params.pcmk_delay_base \"alpha:5s\"")]
     [InlineData("cluster.properties.batch-limit = 5", "+ cluster.properties.batch-limit 5")]
     [InlineData("nodes.beta.attributes.rack = 7", "+ nodes.beta.attributes { rack = 7 }")]
     [InlineData(
