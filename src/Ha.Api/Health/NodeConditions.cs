@@ -16,11 +16,15 @@ internal static class NodeConditions
     /// <summary>The attribute of a node that a takeover has started, until it has a configuration.</summary>
     public const string TakeoverAttribute = "#takeover-unfinished";
 
+    /// <summary>The attribute that says why a node's web certificate must be replaced.</summary>
+    public const string CertificateAttribute = "#web-certificate";
+
     /// <summary>Unclean, offline or pending. A failed node passes through all three, which is one problem.</summary>
     public static readonly ConditionKind Down = new("node-down", Severity.Warning);
     public static readonly ConditionKind Drained = new("node-drained", Severity.Warning);
     public static readonly ConditionKind Maintenance = new("node-maintenance", Severity.Warning);
     public static readonly ConditionKind DiskFull = new("disk-full", Severity.Warning);
+    public static readonly ConditionKind Certificate = new("certificate-expiry", Severity.Warning);
     public static readonly ConditionKind Pacemaker = new("pacemaker-running", Severity.Warning);
     public static readonly ConditionKind Takeover = new("takeover-unfinished", Severity.Warning);
     public static readonly ConditionKind Patching = new("node-patching", Severity.Warning);
@@ -28,7 +32,7 @@ internal static class NodeConditions
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
         SecondManagers(input.Cib).Concat(Takeovers(input.Cib)).Concat(Unavailable(input))
-            .Concat(FullDisks(input.Cib)).Concat(Patch(input.Cib));
+            .Concat(FullDisks(input.Cib)).Concat(Certificates(input.Cib)).Concat(Patch(input.Cib));
 
     /// <summary>Returns the keys of the conditions that keep resources off a node.</summary>
     public static IEnumerable<string> KeysOf(string node) => new[]
@@ -121,6 +125,14 @@ internal static class NodeConditions
             state.Name,
             $"The file system that contains {path} on {state.Name} is full. If a write fails there, {state.Name} stops its resources and leaves the cluster.",
             $"Free some space on {state.Name}.");
+
+    private static IEnumerable<Condition> Certificates(Cib cib) =>
+        from state in cib.Status.Nodes
+        let problem = state.Attributes.FindFirst(CertificateAttribute)?.Value
+        where problem is not null && state is { IsMember: true, IsProcessUp: true }
+        select Certificate.Of(
+            state.Name, $"On {state.Name}, the TLS certificate {problem}. The web UI or the metrics endpoint uses it.",
+            $"Check the clock on {state.Name}, and replace the certificate. The daemon loads it without a restart.");
 
     private static IEnumerable<Condition> Patch(Cib cib) => PatchLock.Of(cib) switch
     {

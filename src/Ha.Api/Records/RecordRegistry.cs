@@ -68,6 +68,7 @@ internal static class RecordRegistry
         .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,
             LinkReport.Attribute, NodeConditions.PacemakerAttribute, NodeConditions.TakeoverAttribute),
         .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
+        .. Attributes("the web UI", NodeConditions.CertificateAttribute),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
         .. Attributes("a load balancer", "#balancer-*", "#replying-*"),
         .. Attributes("a virtual IP", "vip-note-*", "virtual-router-*"),

@@ -12,6 +12,7 @@ using Ha.Node.Alerts;
 using Ha.Node.Commands;
 using Ha.Node.Events;
 using Ha.Node.Takeover;
+using Ha.Node.Web;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
 
@@ -112,8 +113,26 @@ internal sealed partial class NodeHost
     private CibChange? NextAnnouncement() => NodeBuild.NextAnnouncement(View, _version) ?? NodeBuild.Pending(
         View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)))
         ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool)
+        ?? NodeBuild.Pending(View, NodeConditions.CertificateAttribute, _certificateProblem)
         ?? NodeBuild.Pending(
             View, NodeConditions.TakeoverAttribute, _isTakenOver && View.Cib.Revision == 0 ? "true" : null);
+
+    private async Task WatchCertificate()
+    {
+        if (_settings.Page.Listen is null && _settings.Metrics is not { Listen: not null, IsEncrypted: true })
+        {
+            return;
+        }
+
+        var watch = new CertificateWatch(new WebCertificate(_settings, TimeProvider.System), TimeProvider.System, Warn);
+        using var timer = new PeriodicTimer(CertificateWatch.Interval, TimeProvider.System);
+        do
+        {
+            _certificateProblem = watch.Check();
+            AnnounceBuild();
+        }
+        while (await timer.WaitForNextTickAsync() && !End.IsCompleted);
+    }
 
     private async Task WatchForPacemaker()
     {

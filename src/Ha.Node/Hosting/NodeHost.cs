@@ -93,6 +93,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
     private volatile string? _pacemakerTool;
+    private volatile string? _certificateProblem;
     private volatile bool _isTakenOver;
     private volatile bool _dropsWatchdog;
     private bool _isLeaveRequested;
@@ -201,6 +202,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         StartDrivingProcedures();
         StartReportingConditions();
         _ = WatchForPacemaker();
+        _ = Task.Run(WatchCertificate, CancellationToken.None);
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         await StartupWaits.Loaded(this, _initialView, End);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);

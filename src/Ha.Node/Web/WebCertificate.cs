@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 namespace Ha.Node.Web;
 
 /// <summary>Provides the web UI's TLS certificate: the configured one, reloaded when its file changes, or a self-signed
-/// one that is generated once.</summary>
+/// one.</summary>
 /// <param name="settings">The node's settings.</param>
 /// <param name="time">The clock.</param>
 internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
@@ -26,7 +26,7 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
     private readonly Lock _gate = new();
     private (DateTime WrittenAt, SslStreamCertificateContext Context)? _read;
 
-    private string CertificateFile => settings.Page.Certificate ?? Path.Combine(settings.StateDirectory, "page.pem");
+    public string CertificateFile => settings.Page.Certificate ?? Path.Combine(settings.StateDirectory, "page.pem");
 
     private string KeyFile => settings.Page.Key ?? CertificateFile;
 
@@ -43,6 +43,13 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
             }
         }
     }
+
+    /// <summary>True if a daemon generated the certificate.</summary>
+    public bool IsGenerated => settings.Page.Certificate is null && Current().TargetCertificate is var own
+        && own.Issuer == own.Subject && own.Subject.Contains("O=HaCluster", StringComparison.Ordinal);
+
+    /// <summary>Replaces the self-signed certificate. Returns an error message, or empty on success.</summary>
+    public string Renew() => PrivateFile.Write(CertificateFile, CreateSelfSigned());
 
     /// <summary>Returns TLS options that use the current certificate for each new connection.</summary>
     public TlsHandshakeCallbackOptions Handshake() => new()

@@ -47,6 +47,7 @@ public sealed class ConditionTests
         ["pacemaker-running/n3"] = Attribute(NodeConditions.PacemakerAttribute, "true"),
         ["takeover-unfinished"] = Attribute(NodeConditions.TakeoverAttribute, "true"),
         ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
+        ["certificate-expiry/n3"] = Attribute(NodeConditions.CertificateAttribute, "expired"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
         ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),
         ["resource-down/web"] = Commands("lose n2", "settle"),
