@@ -207,18 +207,20 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
         }
     });
 
+    /// <summary>Returns the first errors after the last start in a server's log, without their SQL.</summary>
+    internal static List<string> ErrorsOfLastRun(List<string> lines) => lines
+        .Skip(lines.FindLastIndex(line => line.Contains(" as process ", StringComparison.Ordinal)) + 1)
+        .Select(line => line.Split("[ERROR] ", 2) is [_, var error] ? ServerDialect.WithoutData(error) : "")
+        .Where(error => error.Length > 0 && error != "Aborting")
+        .Take(2).ToList();
+
     /// <summary>Returns the errors that the server logged since its last start, or a pointer to its log if there are
     /// none.</summary>
     public string ReadLastError()
     {
         try
         {
-            var lines = account.Impersonate(() => LogFile.LastLines(StartLog));
-            var at = lines.FindLastIndex(line => line.Contains(" as process ", StringComparison.Ordinal));
-            var errors = lines.Skip(at + 1)
-                .Select(line => line.IndexOf("[ERROR] ", StringComparison.Ordinal) is var word and >= 0 ? line[(word + 8)..] : "")
-                .Where(line => line.Length > 0 && line != "Aborting")
-                .Take(2).ToList();
+            var errors = ErrorsOfLastRun(account.Impersonate(() => LogFile.LastLines(StartLog)));
             return errors.Count > 0 ? SafeText.Of(string.Join("; ", errors)) : $"see {StartLog} or the server's error log";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -169,6 +169,6 @@ internal abstract partial class ServerDialect
             + $"grant {rights} on *.* to {user}";
     }
 
-    [GeneratedRegex(@"\.? Query: '.*|(?<=entry|value:?|near) '.*?'(?= for | at line)", RegexOptions.Singleline)]
+    [GeneratedRegex(@"\.? Query: '.*|(?<=entry|value:?) '.*?('(?= for )|$)|(?<=near) '.*?('(?= at line)|$)", RegexOptions.Singleline)]
     private static partial Regex QuotedData();
 }

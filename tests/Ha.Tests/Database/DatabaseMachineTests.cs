@@ -149,8 +149,13 @@ public sealed class DatabaseMachineTests
     [Theory]
     [InlineData("Error 'Operation failed' on query. Default database: ''. Query: 'create user a identified by 'secret''", "Error 'Operation failed' on query. Default database: ''")]
     [InlineData("Could not execute Write_rows_v1 event on table d.t; Duplicate entry 'ann@example.org' for key 'mail'", "Could not execute Write_rows_v1 event on table d.t; Duplicate entry for key 'mail'")]
-    public void A_replication_error_is_shown_without_data(string error, string expected) =>
+    [InlineData("Syntax error near 'identified by 'secret'' at line 1", "Syntax error near at line 1")]
+    [InlineData("Syntax error near 'identified by 'a secret that the server has trunc", "Syntax error near")]
+    public void A_replication_error_is_shown_without_data(string error, string expected)
+    {
         Assert.Equal(expected, ServerDialect.WithoutData(error));
+        Assert.Equal([expected], MariadbDataDirectory.ErrorsOfLastRun([$"10:00:00 5 [ERROR] {error}"]));
+    }
 
     [Theory]
     [InlineData("--binlog_do_db=blog", "binlog_do_db excludes")]
