@@ -270,6 +270,7 @@ internal sealed class HoconParser(HoconText text, HoconIncludes includes, Diagno
             parts.RemoveAt(parts.Count - 1);
         }
 
+        StrayCharacters.Warn(parts, diagnostics);
         return parts.Count switch
         {
             0 => null,

@@ -102,6 +102,14 @@ internal static class ConfigurationChecks
         }
 
         var addresses = configuration.Nodes.SelectMany(node => node.Addresses.Select(address => (node, address)));
+        foreach (var (node, address) in addresses.Where(pair => pair.address.Contains('/', StringComparison.Ordinal)))
+        {
+            // Not an error, because earlier releases accepted such a file.
+            diagnostics.Warning(
+                "HA2199", PlaceOf(node.Origin), $"{address} is not a valid address for node '{node.Name}', because it has a prefix length",
+                $"write {address.Split('/')[0]}");
+        }
+
         foreach (var same in addresses.GroupBy(pair => pair.address, StringComparer.Ordinal)
             .Where(group => group.Count() > 1))
         {

@@ -44,6 +44,11 @@ public sealed class DiagnosticTests
 
     [Theory]
     [InlineData("members = [vip nginx]", "HA1102 1:12")]
+    [InlineData("a = '/srv/my shop'", "HA1109 1:5")]
+    [InlineData("a = [\u201cadmin\u201d]", "HA1109 1:6")]
+    [InlineData("a = ext4; # comment", "HA1109 1:5")]
+    [InlineData("a = \"ext4\";", "HA1109 1:11")]
+    [InlineData("a = \"ad\u200bmin\"", "HA1109 1:5")]
     [InlineData("password = abc#123", "HA1101 1:15")]
     [InlineData("url = \"http://${host}:80\"", "HA1103 1:7")]
     [InlineData("timeout = 5\nt = ${?timout}", "HA1105 2:5")]
@@ -60,6 +65,10 @@ public sealed class DiagnosticTests
     [InlineData("a = 1e3", "1e3")]
     public void H4_a_number_is_passed_on_as_written(string text, string expected) =>
         Assert.Equal(expected, HoconDocument.ParseText(text).Root.Find("a").AsText());
+
+    [Fact]
+    public void Quotes_and_semicolons_that_belong_to_a_value_give_no_warning() =>
+        Assert.Empty(HoconDocument.ParseText("a = \"'x';\", b = it's, c = x;y, d = echo 'x'").Diagnostics);
 
     [Fact]
     public void Several_errors_are_reported_in_one_run()
