@@ -66,8 +66,8 @@ internal static class SecretCommands
                 ? call.Fail(
                     ExitCode.Refused,
                     $"The secret '{request.Name}' is used by {string.Join(", ", users)}, which would fail without it. Change the configuration first, or add --yes.")
-                : !isRemoval && (request.Value = ReadSecret(call)) is null
-                ? call.Fail(ExitCode.Failed, "Standard input contains no secret. Run 'ha secret set NAME < FILE'.")
+                : !isRemoval && (request.Value = ReadSecret(call, out var inputError)) is null
+                ? call.Fail(ExitCode.Failed, inputError)
                 : await Send(call, request, parsed.GetValue(state), cancel);
         });
         return command;
@@ -163,12 +163,17 @@ internal static class SecretCommands
         }
     }
 
-    /// <summary>Reads a secret from stdin, without echo on a terminal. Returns null if none is given.</summary>
-    public static string? ReadSecret(Invocation call)
+    /// <summary>Reads a secret from stdin, without echo on a terminal. Returns null if none is valid.</summary>
+    public static string? ReadSecret(Invocation call) => ReadSecret(call, out _);
+
+    private static string? ReadSecret(Invocation call, out string error)
     {
+        error = SecretInput.Missing;
         if (Console.IsInputRedirected)
         {
-            return Console.In.ReadToEnd().TrimEnd('\n', '\r') is { Length: > 0 } text ? text : null;
+            using var input = Console.OpenStandardInput();
+            (var secret, error) = SecretInput.Read(input);
+            return secret;
         }
 
         // Never prompt in JSON mode, where the caller is a program.
