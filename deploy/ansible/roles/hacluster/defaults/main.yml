@@ -19,6 +19,10 @@ hacluster_secrets: {}
 # The text of cluster.conf, without includes. If it is empty, the role leaves the configuration alone.
 hacluster_config: ""
 
+# Whether "ha apply" gets --yes. If it is false, the run fails where that command demands the flag.
+# Unprotected resources are stopped and deleted either way.
+hacluster_apply_yes: true
+
 # For tasks_from: patch
 hacluster_patch_command: [sh, -c, "apt-get update && DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade"]
 hacluster_patch_reboot: false

@@ -101,11 +101,13 @@
     fail_msg: A task failed on {{ hacluster_first.host }}, so cluster.conf is not replaced.
     quiet: true
 
+# The file can contain passwords. The next task shows the changes with those masked.
 - name: Write cluster.conf
   ansible.builtin.copy:
     content: "{{ hacluster_config }}"
     dest: /etc/ha/cluster.conf
     mode: "0600"
+  diff: false
   register: hacluster_file
   when: hacluster_config | length > 0
 
@@ -121,7 +123,9 @@
 
     - name: Run ha apply
       ansible.builtin.command:
-        argv: [ha, apply, --reason, Ansible, --yes, --wait, 10m, --json]
+        argv: >-
+          {{ ['ha', 'apply', '--reason', 'Ansible', '--wait', '10m', '--json']
+             + ['--yes'] * (hacluster_apply_yes | bool | int) }}
       register: hacluster_applied
       changed_when: hacluster_applied.rc == 0 and (hacluster_applied.stdout | from_json).changed
       when: not ansible_check_mode

@@ -16,11 +16,21 @@
              else [hacluster_node.argument] + ['--witness'] * (hacluster_witness | bool | int)) }}
       delegate_to: "{{ hacluster_first.host }}"
       register: hacluster_added
-      until: hacluster_added.rc not in [106, 114]
+      until: hacluster_added.rc not in [106, 114] or hacluster_added.attempts >= 30
       retries: 30
       delay: 2
       changed_when: false
+      failed_when: false
+      no_log: true
       when: hacluster_invited | length == 0
+
+    # The previous task hides the token, and so also hides its own error.
+    - name: Check that the node was added
+      ansible.builtin.assert:
+        that: hacluster_added.rc == 0
+        fail_msg: "{{ (hacluster_added.stdout | from_json).text if 'ha/error/1' in hacluster_added.stdout else hacluster_added.stderr }}"
+        quiet: true
+      when: hacluster_added is not skipped
 
     - name: Join the cluster
       ansible.builtin.command:

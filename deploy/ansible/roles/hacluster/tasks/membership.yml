@@ -80,7 +80,17 @@
         argv: "{{ ['ha', 'cluster', 'make', '--json'] + hacluster_nodes | rejectattr('is_witness') | map(attribute='argument') | list }}"
       register: hacluster_made
       changed_when: hacluster_made.rc == 0 and (hacluster_made.stdout | from_json).changed
+      failed_when: false
+      no_log: true
       when: inventory_hostname == hacluster_first.host and not hacluster_first.is_member
+
+    # The previous task hides the join tokens, and so also hides its own error.
+    - name: Check that the cluster was created
+      ansible.builtin.assert:
+        that: hacluster_made.rc == 0
+        fail_msg: "{{ (hacluster_made.stdout | from_json).text if 'ha/error/1' in hacluster_made.stdout else hacluster_made.stderr }}"
+        quiet: true
+      when: hacluster_made is not skipped
 
     - name: Join the hosts, one at a time
       ansible.builtin.include_tasks: join.yml
