@@ -87,4 +87,28 @@ public sealed class UnitFileTests
         Assert.Equal(isBound, File.Exists(Path.Combine(root, "ha.service.d/sbd.conf")));
         Directory.Delete(root, recursive: true);
     }
+
+    [Theory]
+    [InlineData("engine = embedded", "[Unit]\nPartOf=\nRefuseManualStop=true\n")]
+    [InlineData("engine = corosync", null)]
+    [InlineData("", null)]
+    public async Task Sbd_stops_with_corosync_only_if_that_is_the_engine(string settings, string? expected)
+    {
+        var root = Directory.CreateTempSubdirectory();
+        void Write(string directory, string name, string text) =>
+            File.WriteAllText($"{root.CreateSubdirectory(directory)}/{name}", text);
+        Write("etc/ha", "node.conf", settings);
+        Write("etc/corosync", "corosync.conf", "");
+        Write("etc/default", "sbd", "SBD_DEVICE=/dev/sdb");
+        Write("lib/systemd/system", "sbd.service", "[Unit]\nPartOf=corosync.service\nRefuseManualStop=true\n");
+        File.CreateSymbolicLink($"{root.CreateSubdirectory("etc/systemd/system/corosync.service.requires")}/sbd.service", "unit");
+
+        using var generator = Process.Start(
+            Path.Combine(SourceTree.Root, "deploy/systemd/ha-sbd"), Enumerable.Repeat(root.FullName, 4));
+        await generator.WaitForExitAsync();
+
+        var copy = $"{root}/sbd.service";
+        Assert.Equal((0, expected), (generator.ExitCode, File.Exists(copy) ? await File.ReadAllTextAsync(copy) : null));
+        root.Delete(recursive: true);
+    }
 }
