@@ -1,5 +1,6 @@
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 
 namespace Ha.InformationBase.ConfigFile;
 
@@ -36,13 +37,27 @@ internal static class ConfigurationChecks
 
     private static void CheckShutdownLock(Configuration configuration, DiagnosticList diagnostics)
     {
-        if (configuration.Properties.FindFirst("shutdown-lock") is { } option && BooleanText.IsTrue(option.Value)
-            && configuration.Resources.FirstOrDefault(one => one is Clone { IsPromotable: true }) is { } clone)
+        if (configuration.Properties.FindFirst("shutdown-lock") is not { } option || !BooleanText.IsTrue(option.Value))
+        {
+            return;
+        }
+
+        // A resource with a mandatory colocation is never locked, but one that only prefers the primary's node is.
+        var locked =
+            from colocation in configuration.Constraints.OfType<ColocationConstraint>()
+            where Score.TryParse(colocation.Score ?? "", out var score) && score.Value > 0
+            let names = ConstraintContent.NamesIn(colocation).ToList()
+            let tops = configuration.Resources.Where(top => ResourceTree.Of(top).Any(one => names.Contains(one.Id)))
+            from clone in tops.Where(top => top is Clone { IsPromotable: true })
+            from other in tops.Where(top => top is Primitive or Group)
+            where !ServiceSet.FollowsPromotable(configuration, other.Id)
+            select (clone.Id, Other: other.Id);
+        foreach (var (clone, other) in locked.Distinct())
         {
             diagnostics.Warning(
                 "HA2212", PlaceOf(option.Origin),
-                $"when the primary's node shuts down, {clone.Id} is promoted elsewhere, but shutdown-lock keeps the resources that run with it, such as a virtual IP, stopped",
-                "remove shutdown-lock, or drain the primary's node before you shut it down");
+                $"when the primary's node shuts down, {clone} is promoted elsewhere, but shutdown-lock keeps {other} stopped",
+                $"colocate {other} on the same node with the score INFINITY, or drain the primary's node before you shut it down");
         }
     }
 

@@ -101,11 +101,21 @@ public sealed class HostInspectionTests
         return AssertFinds("crm-fence-peer.9.sh, which does not exist", Drbd);
     }
 
-    [Fact]
-    public void Shutdown_lock_with_a_promotable_clone_gets_a_warning() => Assert.Contains(
-        ClusterFileReader.ReadText(
-            $"cluster {{ name = x, properties.shutdown-lock = true }}\n{Drbd}\nclones.c {{ of = r, meta.promotable = true }}").Diagnostics,
-        one => one.Code == "HA2212");
+    [Theory]
+    [InlineData("100", true)]
+    [InlineData("INFINITY", false)]
+    [InlineData("-100", false)]
+    public void Shutdown_lock_gets_a_warning_if_it_keeps_a_resource_from_the_primary(string score, bool expected)
+    {
+        var read = ClusterFileReader.ReadText($$"""
+            cluster { name = x, properties.shutdown-lock = true }
+            {{Drbd}}
+            clones.c { of = r, meta.promotable = true }
+            resources.ip.agent = "ocf:heartbeat:Dummy"
+            constraints.colocation.near { rsc = ip, with-rsc = c, with-rsc-role = Promoted, score = {{score}} }
+            """);
+        Assert.Equal(expected, read.Diagnostics.Any(one => one.Code == "HA2212"));
+    }
 
     [Fact]
     public async Task An_inactive_volume_is_found_in_fstab_by_its_mapper_name()
