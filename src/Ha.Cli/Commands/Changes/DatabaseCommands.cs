@@ -130,7 +130,7 @@ internal static class DatabaseCommands
     private static Command Mark()
     {
         var target = Arguments.Name("node", "The node");
-        var mark = new Argument<string>("mark") { Description = "What to exclude the node from: 'no-promote' for promotion, 'no-sync' for synchronous replication, or 'no-reads' for serving reads" };
+        var mark = new Argument<string>("mark") { Description = "What to exclude the node from: 'no-promote' for promotion, 'no-sync' for synchronous replication and promotion, or 'no-reads' for serving reads" };
         mark.AcceptOnlyFromAmong("no-promote", "no-sync", "no-reads");
         var off = new Option<bool>("--off") { Description = "Remove the exclusion" };
         var flags = new ChangeFlags();

@@ -96,8 +96,8 @@ internal static class CommandManual
             ("Store a password under the name 'fence', for use as \"secret://fence\" in cluster.conf", "ha secret set fence"),
             ("List the names of the secrets", "ha secret list")),
         new("status", Inspect, """
-            Shows whether the cluster is HEALTHY, DEGRADED or DOWN, followed by its nodes, its resources and any
-            problems. It also works on a node without quorum, where the information may be out of date.
+            Shows whether the cluster is HEALTHY, DEGRADED, DOWN or UNKNOWN, followed by its nodes, its resources and
+            any problems. UNKNOWN means that this node has no quorum, so the information may be out of date.
             """,
             ("Show the status of the whole cluster", "ha status"),
             ("Watch one resource", "ha status web --watch"),
@@ -124,8 +124,8 @@ internal static class CommandManual
             ("Accept that n3 is down until it returns", "ha conditions ack node-down/n3")),
         new("procedures", Inspect, """
             The cluster itself carries out 'ha cluster stop', 'ha cluster dissolve', 'ha cluster leave',
-            'ha node patch', 'ha db restart' and 'ha db reclone'. They continue if your connection or the coordinator
-            is lost.
+            'ha node patch', 'ha restart --rolling', 'ha db restart' and 'ha db reclone'. They continue if your
+            connection or the coordinator is lost.
             """,
             ("Wait until a replica has been rebuilt", "ha procedures wait db-reclone/db/n2"),
             ("Cancel a rolling restart", "ha procedures cancel db-restart/db")),
