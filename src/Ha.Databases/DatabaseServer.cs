@@ -17,6 +17,8 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     private static readonly TimeSpan s_appearInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan s_minKillTime = TimeSpan.FromSeconds(2);
 
+    private Task _rotation = Task.CompletedTask;
+    private long _logCheckedAt = context.Time.GetTimestamp();
     private long _repliedAt;
     private long _queriedAt;
 
@@ -60,6 +62,17 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
 
     /// <summary>Returns a warning if a disk of the data is nearly full, otherwise empty.</summary>
     public virtual string DiskWarning() => DiskSpace.Warning(Account, data);
+
+    /// <summary>Limits the size of the file that receives the running server's output. It checks once a minute, and in
+    /// the background, so that the copy never delays a failover.</summary>
+    public void LimitLog(string path)
+    {
+        if (_rotation.IsCompleted && Time.GetElapsedTime(_logCheckedAt) >= TimeSpan.FromMinutes(1))
+        {
+            _logCheckedAt = Time.GetTimestamp();
+            _rotation = Account.ImpersonateAsync(() => LogFile.Rotate(path));
+        }
+    }
 
     /// <summary>Closes the connection and discards the cached status, because the server has exited or is being
     /// restarted.</summary>

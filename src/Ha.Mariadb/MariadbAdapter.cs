@@ -159,6 +159,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             _server.External.BeginNewHistory();
         }
 
+        if (status is not null)
+        {
+            _server.LimitLog(_server.DataDirectory.StartLog);
+        }
+
         var (kind, (identity, isOwn)) = (_server.DataDirectory.Kind, _server.Identify());
         var view = new ServerView(!isRunning ? ServerPhase.Down : status is null ? ServerPhase.Silent : ServerPhase.Up)
         {

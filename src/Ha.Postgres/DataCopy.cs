@@ -63,7 +63,7 @@ internal sealed class DataCopy
         }
         else if (!copy.IsComplete
             && DataDirectorySwap.Entries(data).Find(
-                name => name is not (FreshName or LogName or StartLogName)) is { } unexpected)
+                name => name is not (FreshName or LogName or StartLogName or $"{StartLogName}.1")) is { } unexpected)
         {
             throw new IOException(
                 $"{data} has no PG_VERSION, but is not empty: it contains '{SafeText.Of(unexpected)}'. Empty the directory, or correct the resource's 'pgdata' parameter");

@@ -146,6 +146,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             return ObserveFiles() with { DiskWarning = disk };
         }
 
+        server.LimitLog(server.DataDirectory.StartLog);
         _lastProcess = server.Process.Id;
         if (await server.QueryStatus(cancel) is not { } status)
         {
