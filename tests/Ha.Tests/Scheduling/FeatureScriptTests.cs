@@ -1,11 +1,15 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+using Ha.Benchmarks.Fuzz;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling;
 using Ha.Tests.Node;
+using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Scheduling;
 
-/// <summary>One script for each feature of Pacemaker that no recorded case has, most with a second one in which it is
+/// <summary>Scripts for Pacemaker's features that need no recorded case, many with a second one in which the feature is
 /// set otherwise: the CIB, what is asked, and the answer. Asked are the events of `ha
 /// simulate`; behind a bar stands what is looked at: the plan, the status after it, the picture, or the lines of the
 /// graph with a text. `crm_simulate` 2.1.5 says the same of them, but for what differences.md lists.</summary>
@@ -27,6 +31,32 @@ public sealed class FeatureScriptTests : IDisposable
     {
         var script = await ScriptFile.Read("features", name);
         await script.Judge(await Ask(script.Given, script.Asked));
+    }
+
+    [Theory]
+    [InlineData("bundle-start")]
+    [InlineData("guest-node-failure")]
+    [InlineData("no-quorum-demote")]
+    public async Task The_order_of_elements_without_an_order_changes_nothing(string name)
+    {
+        var script = await ScriptFile.Read("features", name);
+        var shuffled = ShuffledCib.Of(XDocument.Parse(script.Given), seed: 7);
+        Assert.Equal(script.Answer, await Ask(shuffled.ToString(), script.Asked));
+    }
+
+    [Fact]
+    public void No_feature_is_tested_only_by_recorded_cases()
+    {
+        var cells = File.ReadLines(Path.Combine(SourceTree.Root, "tests/Ha.Tests/Scheduling/features.md"))
+            .Where(line => line.StartsWith('|')).Select(line => line.Split('|')[^2]).ToList();
+        Assert.All(
+            cells.Where(cell => cell.Contains("cases", StringComparison.OrdinalIgnoreCase)),
+            cell => Assert.Matches(@"features: |`(?!\w*Cases)\w+Tests", cell));
+
+        var scripts = Names.Select(row => $"{row[0]}-").ToList();
+        var named = cells.SelectMany(cell => Regex.Match(cell, "features: ([^;(]+)").Groups[1].Value
+            .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries));
+        Assert.All(named, name => Assert.Contains(scripts, one => one.StartsWith($"{name}-", StringComparison.Ordinal)));
     }
 
     // Only a remote node can be out of reach while others are still there to judge it without quorum.
