@@ -20,3 +20,13 @@ jobs:
       # Warnings are errors, so an advisory fails this step, and so does a failure to fetch the advisories.
       - name: Check the libraries for known vulnerabilities
         run: dotnet restore -p:NuGetAudit=true -p:NuGetAuditMode=all -p:NuGetAuditLevel=low
+      # NuGet's audit does not cover the runtime.
+      - name: Check that the package has the latest runtime
+        if: ${{ !cancelled() }}
+        run: |
+          ours=$(dotnet msbuild src/Ha.Node -getProperty:PackagedRuntimeVersion)
+          latest=$(dotnet msbuild src/Ha.Node -getProperty:BundledNETCoreAppPackageVersion)
+          if dpkg --compare-versions "$ours" lt "$latest"; then
+            echo "The package has .NET $ours, but $latest is available. Raise PackagedRuntimeVersion in Ha.Node.csproj."
+            exit 1
+          fi
