@@ -94,10 +94,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
             return request.Action == OperationName.Stop ? await StopKnown(request) : (OcfExit.Misconfigured, error);
         }
 
-        // The operations on a running server must not depend on a directory server, which may be unreachable.
-        var keepsAccount = request.Action
-            is OperationName.Monitor or OperationName.Promote or OperationName.Demote or OperationName.Stop;
-        if (!TryFind(InstanceId.ResourceOf(request.ResourceId), settings, keepsAccount,
+        if (!TryFind(InstanceId.ResourceOf(request.ResourceId), settings, request.Action == OperationName.Monitor,
             out var instance, out var missing))
         {
             return (OcfExit.NotInstalled, missing);
@@ -129,13 +126,15 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
     }
 
     private bool TryFind(
-        string id, TSettings settings, bool keepsAccount, [NotNullWhen(true)] out DatabaseInstance? instance,
+        string id, TSettings settings, bool isOften, [NotNullWhen(true)] out DatabaseInstance? instance,
         out string missing)
     {
         lock (_gate)
         {
             var known = _instances.GetValueOrDefault(id);
-            (var account, missing) = keepsAccount && known is not null && known.Adapter.Server.Account is var seen
+
+            // Monitors reuse the cached account, because they run often and a lookup reads /etc/passwd.
+            (var account, missing) = isOften && known is not null && known.Adapter.Server.Account is var seen
                 && seen.Name == UserOf(settings) ? (seen, "") : ServerAccount.Find(UserOf(settings));
             instance = null;
             if (account is null)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Ha.Resources.Agents;
@@ -24,13 +25,22 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     // account, so no root process has these variables in its environment.
     private const string Script = "while IFS= read -r line; do export \"$line\"; done; exec \"$@\"";
 
-    /// <summary>Looks up an account. Returns null and an error message if it does not exist or is root.</summary>
-    public static (ServerAccount? Account, string Error) Find(string name) => NameService.User(name) switch
+    /// <summary>Looks up an account in /etc/passwd. Returns null and an error message if it does not exist or is
+    /// root.</summary>
+    /// <remarks>Not through NSS: while a directory server is unreachable, a running server would count as not
+    /// installed, and another could be promoted.</remarks>
+    public static (ServerAccount? Account, string Error) Find(string name)
     {
-        null => (null, $"the account {SafeText.Of(name)} does not exist on this host"),
-        { UserId: 0 } => (null, $"a database server must not run as {SafeText.Of(name)}. Set the resource parameter 'user' to an unprivileged account"),
-        var user => (new ServerAccount(name, user.UserId, user.GroupId, user.Home is ['/', ..] ? user.Home : "/"), ""),
-    };
+        var fields = File.ReadLines("/etc/passwd").Select(line => line.Split(':')).FirstOrDefault(line =>
+            line.Length > 3 && line[0] == name);
+        return fields is null
+            ? (null, $"the account {SafeText.Of(name)} does not exist on this host")
+            : !uint.TryParse(fields[2], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
+                || !uint.TryParse(fields[3], NumberStyles.None, CultureInfo.InvariantCulture, out var group)
+                    || user == 0
+                ? (null, $"a database server must not run as {SafeText.Of(name)}. Set the resource parameter 'user' to an unprivileged account")
+                : (new ServerAccount(name, user, group, fields is [_, _, _, _, _, ['/', ..] home, ..] ? home : "/"), "");
+    }
 
     /// <summary>Runs file operations on the current thread with this account's privileges. The action must not wait for
     /// other work, and must not start a thread, because that thread would keep the account's privileges
