@@ -34,6 +34,9 @@ public sealed record NodePorts(
     /// <summary>The engine's node list, if it follows the committed member list; null for corosync.</summary>
     public IEngineMembers? Members { get; init; } = Link as IEngineMembers;
 
+    /// <summary>The keys that sign and verify the log; null for corosync.</summary>
+    public IMemberKeys? Keys { get; init; } = Link as IMemberKeys;
+
     /// <summary>True if an earlier daemon may have left resources running since the host booted.</summary>
     public bool InheritsResources { get; init; }
 

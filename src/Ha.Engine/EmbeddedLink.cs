@@ -37,15 +37,15 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     private volatile IReadOnlyCollection<IPAddress> _addresses = [];
     private volatile MemberList? _members;
     private MemberList? _committed;
-    private NodeList _list = new();
+    private volatile NodeList _list = new();
     private ValueList<PeerProblem> _problems = [];
-    private ClusterKey? _key;
     private TlsMesh? _mesh;
     private ClusterMembership? _membership;
     private TimeSpan _polledAt;
     private long _stamp;
     private WriteBudget _budget;
     private bool _holdsMessages;
+    private bool _hasKeyWarning;
     private long _wantedLostAfterTicks;
 
     /// <summary>Receives warnings for the administrator, such as a node with the wrong key or an unauthenticated
@@ -56,7 +56,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     public Action<string> OnView { get; set; } = static _ => { };
 
     /// <summary>Answers the <see cref="PeerRequests"/> of other nodes; null to accept none.</summary>
-    public Func<byte[], CancellationToken, Task<byte[]>>? OnRequest { get; init; }
+    public Func<EngineNode, byte[], CancellationToken, Task<byte[]>>? OnRequest { get; init; }
 
     /// <summary>The addresses of all nodes in the node list.</summary>
     public IReadOnlyCollection<IPAddress> RingAddresses => _addresses;
@@ -127,24 +127,6 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     public void ReportPoweredOff(string node, long silentAfter, string devices) =>
         Add(new ViewInput.ReportedOff(node, silentAfter, devices), int.MaxValue);
 
-    /// <summary>Reads the key file again and uses it for new connections. Open connections are not affected.</summary>
-    /// <returns>An error message; empty on success.</returns>
-    public string ReloadKey()
-    {
-        var next = files.ReadKey(out var error);
-        lock (_gate)
-        {
-            if (next is not null && _key is not null)
-            {
-                _key.ReplaceWith(next);
-                return "";
-            }
-        }
-
-        next?.Dispose();
-        return error;
-    }
-
     private bool Add(ViewInput input, int maxQueued)
     {
         lock (_gate)
@@ -198,6 +180,12 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         {
             return $"this host's node name '{self}' is not in nodes.conf, which lists {string.Join(", ", list.Nodes.Select(node => node.Name))}; "
                 + $"run 'ha node add {self}=ADDRESS' on a cluster node, or correct the name in node.conf. If this host was removed or replaced, run 'ha cluster leave' on it";
+        }
+
+        if (!list.HasKeys && files.CreateNodeKey() is { Length: > 0 } unwritten && !_hasKeyWarning)
+        {
+            _hasKeyWarning = true;
+            OnWarning($"Cannot create this node's own key, so all nodes keep authenticating with the cluster key alone. Fix this error, and restart ha: {unwritten}");
         }
 
         using var key = files.ReadKey(out error);
@@ -258,8 +246,12 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                 // Drop the multicast then; the next view starts a new epoch anyway.
                 state = input switch
                 {
+                    ViewInput.Received(var from, EngineMessage.Nodes or EngineMessage.PoweredOff)
+                        when !_list.IsFullMember(from) => state,
                     ViewInput.Received { Message: EngineMessage.Nodes nodes } => OnNodeList(state, nodes.List),
                     ViewInput.Multicast when !state.CanSend => state,
+                    ViewInput.Multicast(var bytes) =>
+                        Step(state, new ViewInput.Multicast(Relayed.Outgoing(_list, member, bytes))),
                     _ => Step(state, input),
                 };
             }
@@ -284,7 +276,8 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                 _mesh!.Change(MeshOf(member, key));
                 SendNodeList(_list.Nodes);
                 _membership!.SetNodes(NumbersOf(_list));
-                state = Step(state, new ViewInput.NodesChanged(_list.LinkNodes));
+                var onlyAddsKeys = _list == known.WithKeysOf(_list) && _list.LinkNodes == known.LinkNodes;
+                state = onlyAddsKeys ? state : Step(state, new ViewInput.NodesChanged(_list.LinkNodes));
             }
 
             if (ViewMachine.DueAt(_list.Timeouts, state) is var dueAt && dueAt <= Now)
@@ -341,9 +334,9 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                 case ViewEffect.ProbeHost probe:
                     _mesh!.ProbeHost(probe.Node);
                     break;
-                case ViewEffect.Publish publish:
-                    _onEvent(publish.Event);
-                    if (publish.Event is LinkEvent.RingChanged)
+                case ViewEffect.Publish publish when Relayed.Incoming(_list, publish.Event) is { } happened:
+                    _onEvent(happened);
+                    if (happened is LinkEvent.RingChanged)
                     {
                         OnView(Describe(next.View!));
                     }
@@ -394,7 +387,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         };
         _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node))), _list.Port, Now);
         var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state))
-            .AddRange(SilenceRules.ProblemsOf(_list.Timeouts, state, Now));
+            .AddRange(SilenceRules.ProblemsOf(_list.Timeouts, state, Now)).AddRange(OwnKeyProblems(state.Self.NodeId));
         if (problems != _problems)
         {
             _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));
@@ -410,6 +403,11 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         if (files.ReadNodes(out var error) is not { } list)
         {
             OnWarning($"The change to nodes.conf is ignored: {error}");
+        }
+        else if (list.Revision >= _list.Revision && list.WithKeysOf(_list) is var keyed && keyed != list
+            && (list.Revision > _list.Revision || keyed == _list))
+        {
+            SaveNodeList(keyed);
         }
         else if (list.Revision > _list.Revision)
         {
@@ -434,7 +432,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             ? [new PeerProblem(self, PeerProblemKind.AddressMissing, missing + ".")] : [];
 
     private MeshSettings MeshOf(LinkMember member, ClusterKey key) => new(
-        member, key, _list.EndpointsOf(_list.Nodes.First(node => node.Id == member.NodeId)),
+        member, new PeerTrust(key, () => _list), _list.EndpointsOf(_list.Find(member.NodeId)!),
         _list.Nodes.Where(node => node.Id != member.NodeId)
             .Select(node => new MeshPeer(node.Id, _list.EndpointsOf(node))).ToValueList(),
         _list.LostAfter, files)

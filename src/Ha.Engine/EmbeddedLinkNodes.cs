@@ -22,7 +22,7 @@ public sealed partial class EmbeddedLink
     private void AdoptCommitted()
     {
         if (Interlocked.Exchange(ref _committed, null) is not { } committed || committed.Revision < _list.Revision
-            || _list.With(committed) is var list && list == _list)
+            || _list.With(committed).WithKeysOf(_list) is var list && list == _list)
         {
             return;
         }
@@ -55,8 +55,13 @@ public sealed partial class EmbeddedLink
         {
             // This node was removed, and another was added under its name. It must not take over that node's ID.
             var isReplaced = list.Nodes.Any(node => node.Name == self && node.Id != state.Self.NodeId);
-            SaveNodeList(
-                isReplaced ? _list with { Nodes = _list.Nodes.Where(node => node.Name != self).ToValueList() } : list);
+            SaveNodeList(isReplaced
+                ? _list with { Nodes = _list.Nodes.Where(node => node.Name != self).ToValueList() }
+                : list.WithKeysOf(_list));
+        }
+        else if (!_list.HasKeys && _list.WithKeysOf(list) is { HasKeys: true } converted)
+        {
+            SaveNodeList(converted);
         }
 
         return state;

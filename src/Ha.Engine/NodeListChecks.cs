@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Ha.Engine.Transport;
 using Ha.InformationBase.Model;
 
 namespace Ha.Engine;
@@ -32,6 +33,9 @@ public static class NodeListChecks
             _ when nodes.FirstOrDefault(node => node.Addresses.Count is 0 or > NodeList.MaxNetworks) is { } node =>
                 $"'{node.Name}' has {node.Addresses.Count} addresses; give one for each network, up to {NodeList.MaxNetworks}",
             _ when FirstDuplicate(addresses.Select(address => address.ToString())) is { } address => $"the address {address} is listed twice",
+            _ when nodes.FirstOrDefault(node => node.Key.Length > 0 && !NodeKey.IsText(node.Key)) is { } node =>
+                $"the key of '{node.Name}' is not a public key; copy it from nodes.conf on another node",
+            _ when nodes.All(node => node.IsRestricted) => "every node is restricted, so none could change the cluster; copy nodes.conf from another node",
             _ when addresses.FirstOrDefault(IsNotUnicast) is { } address => $"{address} is not a unicast address; use the host's own IP address",
             _ => "",
         };

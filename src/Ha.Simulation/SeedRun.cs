@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Faults;
 
@@ -92,6 +93,7 @@ public sealed class SeedRun : IDisposable
                 ? knobs.Engine with { DetectionTime = Timings.DefaultDetection } : knobs.Engine,
         };
         Cluster = new SimulatedCluster(seed, Scenario.Hosts(NodeCount), isLong ? knobs.ForLongRun() : knobs);
+        (Cluster.Network as EmbeddedNetwork)?.Restricted = _witness;
         Faults = faults ?? (isLong
             ? LongRunSchedule.Of(streams.Of("life"), NodeCount, duration) : FaultSchedule.Of(seed, streams, NodeCount, _hasStore));
         _injector = new FaultInjector(Cluster, random => isLong

@@ -249,6 +249,7 @@ public sealed partial class SimulatedCluster : IDisposable
             InheritsResources = host.Truth.Started.MayRunAny,
             Started = host.Truth.Definitions,
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
+            Keys = new SimulatedKeys(isRestricted: (Network as EmbeddedNetwork)?.Restricted == name),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,
         };
         ports = AdjustPorts?.Invoke(host, ports) ?? ports;

@@ -88,7 +88,7 @@ public static class MemberRequestRules
     }
 
     private static MemberDecision Accept(Cib cib, MemberList next, string description, string reason) =>
-        new(next.Replacing(cib.Configuration, WithReason(description, reason)), "");
+        new(NodeKeyRules.WithRoles(cib.Configuration, next).Replacing(cib.Configuration, WithReason(description, reason)), "");
 
     private static string WithReason(string description, string reason) =>
         reason.Length == 0 ? description : $"{description}; reason: {reason}";

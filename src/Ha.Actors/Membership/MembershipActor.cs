@@ -12,6 +12,9 @@ public interface IEngineMembers
     /// <summary>The list that the engine uses; null while the engine is not running.</summary>
     MemberList? Members { get; }
 
+    /// <summary>This node's public key; empty if it has none.</summary>
+    string PublicKey => "";
+
     /// <summary>Makes the engine store and use a committed list, unless it has a later revision. Never
     /// blocks.</summary>
     void Adopt(MemberList committed);
@@ -97,18 +100,25 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
         }
 
         engine.UseLostAfter(LostAfterOption.Of(view.Cib.Configuration));
-        if (MemberList.Of(view.Cib.Configuration) is { } list
+        var list = MemberList.Of(view.Cib.Configuration);
+        if (list is not null
             && (list.Revision > used.Revision || (list.Revision == used.Revision && !list.HasSameNodes(used))))
         {
             engine.Adopt(list);
         }
 
-        if (_isProposing || _isWaiting || MembershipRules.Next(view.Cib, used, epoch.Members) is not { } change)
+        if (_isProposing || _isWaiting)
         {
             return;
         }
 
-        if (!isDue && !view.IsCoordinator)
+        var own = NodeKeyRules.Announcement(view.Cib, list, view.Self, engine.PublicKey);
+        if ((own ?? (view.IsRestricted ? null : MembershipRules.Next(view.Cib, used, epoch.Members))) is not { } change)
+        {
+            return;
+        }
+
+        if (own is null && !isDue && !view.IsCoordinator)
         {
             Wait();
             return;

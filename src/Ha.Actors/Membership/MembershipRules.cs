@@ -33,11 +33,12 @@ public static class MembershipRules
         }
 
         var counted = list.With(list.Members.Select(member => WithConfiguredVotes(cib.Configuration, member)));
+        counted = NodeKeyRules.WithRoles(cib.Configuration, counted);
         return counted != list
             ? counted.Replacing(cib.Configuration, "")
             : list.Members
                 .Select(member => member.IsLeaving ? Remove(cib, list, member) : ChangeVote(cib, list, member, present))
-                .FirstOrDefault(change => change is not null);
+                .FirstOrDefault(change => change is not null) ?? NodeKeyRules.Conversion(cib, list);
     }
 
     /// <summary>Returns true if the node is known to run no resources: it shut down cleanly, was fenced, has never
@@ -96,9 +97,11 @@ public static class MembershipRules
             {
                 Id = edited.Id,
                 Addresses = edited.Addresses,
+                Key = edited.Key,
                 WantedVotes = edited.Votes == member.Votes ? member.WantedVotes : edited.Votes,
             }
-            : member with { IsLeaving = IsDown(cib, member.Name), WantedVotes = null }).ToList();
+            : member with { IsLeaving = IsDown(cib, member.Name), WantedVotes = null, Key = engine.HasKeys ? member.Key : "" })
+            .ToList();
         var added = engine.Members.Where(member => list.Find(member.Name) is null && member.Id > list.LastId)
             .Select(member => member with { Votes = 0, WantedVotes = member.Votes });
 

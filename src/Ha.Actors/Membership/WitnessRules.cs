@@ -1,11 +1,36 @@
+using Ha.Actors.Execution;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Actors.Membership;
 
-/// <summary>Decides whether a node may become a witness.</summary>
+/// <summary>Decides whether a node may become a witness, and what a witness may change.</summary>
 public static class WitnessRules
 {
+    // These describe only the witness itself. Other attributes, such as the time zone, affect the other nodes.
+    private static readonly string[] s_ownAttributes =
+    [
+        NodeVersions.Attribute, NodeVersions.LevelAttribute, DiskReport.Attribute, LinkReport.Attribute,
+        DaemonGraceReport.Attribute, SbdReport.Attribute, FailingAlerts.Attribute, LeaveMachine.Attribute,
+        NodeKeyRules.Attribute, "maintenance", "#ha-completes-restarts", "#pacemaker-running", "#web-certificate",
+        "#local-event",
+    ];
+
+    /// <summary>Returns true if a restricted witness may propose the change.</summary>
+    public static bool MayPropose(string witness, CibChange change) => change switch
+    {
+        CibChange.ReportNode report => report.Node == witness,
+        CibChange.LeaveNode leave => leave.Node == witness,
+        CibChange.SetAttribute { IsPermanent: false } set =>
+            set.Node == witness && (set.Value is null || s_ownAttributes.Contains(set.Name)),
+        _ => false,
+    };
+
+    /// <summary>Returns the error for any other change or request from a witness, without a final period.</summary>
+    public static string NotPermitted(string witness) =>
+        $"{witness} is a witness, which may only vote. Run this command on another node";
+
     /// <summary>Returns why the change from one state to the other must be refused, or null. The scheduler stops
     /// probing a witness, so a resource that still ran there would be started a second time.</summary>
     public static string? Refusal(Cib before, Cib after, long now)

@@ -122,4 +122,8 @@ public abstract record LinkEvent
 }
 
 /// <summary>A node in the engine's configured node list.</summary>
-public sealed record LinkNode(uint NodeId, string Name, int Votes);
+public sealed record LinkNode(uint NodeId, string Name, int Votes)
+{
+    /// <inheritdoc cref="ClusterMember.IsRestricted"/>
+    public bool IsRestricted { get; init; }
+}

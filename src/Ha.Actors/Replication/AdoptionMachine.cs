@@ -167,7 +167,8 @@ internal static class AdoptionMachine
 
         var entries = received.Entries.Select(entry => entry.ToEntry()).ToValueList();
         var last = entries.IsEmpty ? before?.Hex : entries[entries.Count - 1].Hash.Hex;
-        if (snapshot is null && HasDiverged(state.Log, adopting.Base, received.After, entries))
+        var isFromWitness = RoleChecks.IsRestricted(state, adopting.BaseNode);
+        if (!isFromWitness && snapshot is null && HasDiverged(state.Log, adopting.Base, received.After, entries))
         {
             return OnCommittedEntriesLost(step, state, adopting);
         }
@@ -176,6 +177,15 @@ internal static class AdoptionMachine
             || ReplicaLog.FirstBroken(before.Value, received.After, entries) is not null)
         {
             return DiscardTransfer(step, state, adopting, "the CIB updates received from another node failed checksum verification");
+        }
+
+        // An old log also has valid signatures, so a witness must not replace what this node knows to be committed.
+        if (isFromWitness && (received.After < state.Log.CommitIndex
+            || !LogSignatures.IsAuthentic(step.Config.Keys!, before.Value, snapshot, entries)))
+        {
+            return DiscardTransfer(
+                step, state, adopting,
+                $"only the witness {state.NameOf(adopting.BaseNode)} has the latest copy, and this node cannot verify it. Start ha on the other nodes. If they are lost, see 'ha cluster recover --help'");
         }
 
         return Adopt(step, state, adopting, received.After, snapshot, entries);

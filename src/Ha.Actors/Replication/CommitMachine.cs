@@ -107,7 +107,7 @@ internal static class CommitMachine
         var entry = SharedWork.Of(message, (object?)null, s_entryOf);
         if (!entry.TryRead(out var change, out var error))
         {
-            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update requested by {message.Principal} ({error}). "
+            step.Log(LogLevel.ErrorLevel, $"Cannot decode a CIB update requested by {entry.Author} ({error}). "
                 + "This node cannot keep its CIB up to date, so it no longer counts toward quorum. "
                 + "Run 'ha version', upgrade this node if it is older than the others, and restart ha here.");
             return ready with
@@ -155,6 +155,7 @@ internal static class CommitMachine
             step.PlanAhead(index, read!, CoordinatorRules.IsPlannedAhead(read!));
         }
 
+        principal = LogSignatures.PrincipalOfNext(step, state, requestId, principal, change);
         step.Send(new ClusterMessage.Append(
             working.View.Key, working.Epoch, index, working.AssignedHash.Hex, requestId, principal, change));
         return state with
@@ -359,14 +360,14 @@ internal static class CommitMachine
 
             log = log.Commit(change!);
             changes.Add(new CommittedChange(
-                entry.Epoch, index, entry.RequestId, entry.Principal, change!, log.Refusals.GetValueOrDefault(index, ""))
+                entry.Epoch, index, entry.RequestId, entry.Author, change!, log.Refusals.GetValueOrDefault(index, ""))
             {
                 Encoded = entry.Change,
             });
             if (change is CibChange.CheckDigest || CommitRules.IsDigestDue(step.Config, log))
             {
                 compared = new DigestPoint(
-                    index, CibCodec.Digest(log.Cib), ImmutableSortedDictionary<uint, string>.Empty);
+                    index, CibCodec.Digest(log.Cib), ImmutableSortedDictionary<uint, string>.Empty, log.Cib);
                 step.Send(new ClusterMessage.Digest(working.View.Key, working.Epoch, index, compared.Own));
             }
 
@@ -455,7 +456,12 @@ internal static class CommitMachine
             return state;
         }
 
-        var compacted = log.Compact();
+        var compacted = RoleChecks.HasRestricted(state) ? LogSignatures.Compact(log, state.Compared) : log.Compact();
+        if (compacted is null)
+        {
+            return state;
+        }
+
         step.Write(new StoreWrite.CompactTo(new LogSnapshot(
             compacted.SnapshotIndex, log.Meta.LogEpoch, compacted.SnapshotHash, SnapshotCodec.Encode(compacted))));
         return state with { Log = compacted };

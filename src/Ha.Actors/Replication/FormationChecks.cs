@@ -7,9 +7,10 @@ namespace Ha.Actors.Replication;
 /// epoch.</summary>
 internal static class FormationChecks
 {
-    public static ClusterMessage.Close CloseOf(ReplicaPhase.Promising promising) => new(
+    public static ClusterMessage.Close CloseOf(ReplicaState state, ReplicaPhase.Promising promising) => new(
         promising.View.Key, promising.Epoch, promising.Promises
-            .Select(promise => new ClosedPromise(promise.Key, promise.Value.Incarnation, promise.Value.Log))
+            .Select(promise => new ClosedPromise(
+                promise.Key, promise.Value.Incarnation, RoleChecks.RankedLog(state, promising, promise.Key)))
             .ToValueList());
 
     public static ClusterMessage.Status StatusOf(

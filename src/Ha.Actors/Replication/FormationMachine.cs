@@ -233,7 +233,7 @@ internal static class FormationMachine
         var next = promising with { Promises = promising.Promises.SetItem(sender, message) };
         if (FormationChecks.IsProposer(state, next) && next.Participants.All(next.Promises.ContainsKey))
         {
-            step.Send(FormationChecks.CloseOf(next));
+            step.Send(FormationChecks.CloseOf(state, next));
         }
 
         return state with { Phase = next };
@@ -323,7 +323,7 @@ internal static class FormationMachine
                 if (FormationChecks.IsProposer(state, promising) && FormationChecks.MayClose(state, promising)
                     && step.Now - promising.Since < step.Config.StatusTimeout * 2)
                 {
-                    step.Send(FormationChecks.CloseOf(promising));
+                    step.Send(FormationChecks.CloseOf(state, promising));
                     return state;
                 }
 
@@ -391,12 +391,13 @@ internal static class FormationMachine
 
         // Stagger the proposals: the voter with the lowest ID goes first, and each other voter one status timeout
         // later.
-        var rank = voters.Count(node => node < state.Local!.Value.NodeId);
+        var proposers = RoleChecks.Proposers(state, voters, answered);
+        var rank = proposers.Count(node => node < state.Local!.Value.NodeId);
         var turnAt = (isCold && !isWhole ? coldTimeout : isComplete ? TimeSpan.Zero
             : step.Config.StatusTimeout)
             + (step.Config.StatusTimeout * rank);
         var isOut = gathering.ProposedAt is { } at && step.Now - at < step.Config.StatusTimeout;
-        return isOut || !voters.Contains(state.Local!.Value.NodeId) || waited < turnAt
+        return isOut || !proposers.Contains(state.Local!.Value.NodeId) || waited < turnAt
             ? state
             : Propose(step, state, gathering, answered, learners, basis);
     }
@@ -407,7 +408,7 @@ internal static class FormationMachine
         ValueList<string> basis)
     {
         Must.Hold(state.Disk != DiskState.Failed);
-        Must.Hold(!learners.Contains(state.Local!.Value.NodeId));
+        Must.Hold(!learners.Contains(state.Local!.Value.NodeId) || RoleChecks.HasRestricted(state));
         var clusterId = gathering.Statuses.Values.Select(status => (status.Log.Epoch, Id: status.ClusterId))
             .Append((Epoch: state.Log.Meta.LogEpoch, Id: state.Log.Meta.ClusterId))
             .Where(known => known.Id.Length > 0)

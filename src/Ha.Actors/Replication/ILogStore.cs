@@ -21,6 +21,9 @@ public sealed record LogEntry(
             (other.Index, other.Epoch, other.RequestId, other.Principal, other.Change, other.Hash);
     }
 
+    /// <summary>The user or node that requested the change, without the leader's signature.</summary>
+    public string Author => LogSignatures.AuthorOf(Principal);
+
     /// <summary>Decodes the entry's change.</summary>
     /// <returns>False, with the reason in <paramref name="error"/>, if it cannot be decoded.</returns>
     public bool TryRead(out CibChange? change, out string error)

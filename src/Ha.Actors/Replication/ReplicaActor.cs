@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
@@ -264,7 +265,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             _parts.RetainSenders(changed.Members);
         }
 
-        _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0);
+        _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0) with { Keys = ports.Keys };
         _silences = linkEvent is LinkEvent.Lost ? [] : _silences;
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
@@ -285,6 +286,13 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         if (_state is null)
         {
             Answer(Sender, propose, new ChangeOutcome.Fail("the ha daemon is still starting; try again in a few seconds"));
+            return;
+        }
+
+        if (RoleChecks.IsRestricted(_state, _state.Local?.NodeId ?? 0)
+            && !WitnessRules.MayPropose(_config.Self, propose.Change))
+        {
+            Answer(Sender, propose, new ChangeOutcome.Fail(WitnessRules.NotPermitted(_config.Self)));
             return;
         }
 
@@ -337,7 +345,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         switch (message)
         {
             case ClusterMessage.DirectMessage direct:
-                OnDirectMessage(direct, _state?.NameOf(sender.NodeId) ?? "");
+                OnDirectMessage(direct, sender.NodeId);
                 break;
             case ClusterMessage.Heartbeat heartbeat when _heartbeats.OnHeartbeat(_state, sender.NodeId, heartbeat):
                 Timers.After("answer", new Internal.AckHeartbeats(), QuorumHeartbeat.AckDelay);
@@ -353,11 +361,11 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         }
     }
 
-    private void OnDirectMessage(ClusterMessage.DirectMessage direct, string from)
+    private void OnDirectMessage(ClusterMessage.DirectMessage direct, uint from)
     {
-        if (direct.To == _config.Self)
+        if (direct.To == _config.Self && _state is { } state && !RoleChecks.IsRestricted(state, from))
         {
-            ports.Watcher.Tell(new ReplicaEvent.DirectMessageReceived(from, direct.Content));
+            ports.Watcher.Tell(new ReplicaEvent.DirectMessageReceived(state.NameOf(from), direct.Content));
         }
     }
 

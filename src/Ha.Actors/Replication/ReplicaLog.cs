@@ -178,7 +178,7 @@ public sealed record ReplicaLog
             if (entry.TryRead(out var change, out _))
             {
                 yield return new CommittedChange(
-                    entry.Epoch, entry.Index, entry.RequestId, entry.Principal, change!,
+                    entry.Epoch, entry.Index, entry.RequestId, entry.Author, change!,
                     Refusals.GetValueOrDefault(entry.Index, ""));
             }
         }

@@ -159,10 +159,11 @@ public static class ReplicaMachine
         }
 
         // A member that was already in the view but is new in the node list has been ignored so far. Form a new epoch
-        // that includes it.
+        // that includes it. A change of roles needs one too, because the leader may now be restricted.
         var state = before with { Nodes = nodes, IsTwoNode = isTwoNode };
         return state.Phase.CurrentView is { IsQuorate: true } view
-            && view.Members.Any(member => state.HasNode(member.NodeId) && !before.HasNode(member.NodeId))
+            && view.Members.Any(member => (state.HasNode(member.NodeId) && !before.HasNode(member.NodeId))
+                || (RoleChecks.IsRestricted(state, member.NodeId) && !RoleChecks.IsRestricted(before, member.NodeId)))
                 ? FormationMachine.Gather(step, state, view)
                 : state;
     }
@@ -237,7 +238,7 @@ public static class ReplicaMachine
             state = DiskFailureRules.AfterStatus(state, sender, status.Disk, step.Now);
         }
 
-        return received.Message switch
+        return RoleChecks.Allowed(state, sender, received.Message) switch
         {
             ClusterMessage.Status message => FormationMachine.OnStatus(
                 step, AdoptFenceBasis(step, state, message), sender, message),

@@ -33,6 +33,9 @@ public sealed record ReplicaConfig(
         };
     }
 
+    /// <summary>Signs and verifies log entries; null for an engine without node keys.</summary>
+    public IMemberKeys? Keys { get; init; }
+
     /// <summary>The number of committed entries after which the log of a small CIB is compacted.</summary>
     public int EntriesBeforeSnapshot { get; init; } = 2000;
 
@@ -186,7 +189,8 @@ public abstract record ReplicaPhase
 /// <param name="Index">The log index.</param>
 /// <param name="Own">This node's digest.</param>
 /// <param name="Others">The digests that differ from this node's, by node ID.</param>
-public sealed record DigestPoint(long Index, string Own, ImmutableSortedDictionary<uint, string> Others);
+/// <param name="Cib">The CIB at that index.</param>
+public sealed record DigestPoint(long Index, string Own, ImmutableSortedDictionary<uint, string> Others, Cib Cib);
 
 /// <summary>The snapshot chunks and entries of a base transfer received so far.</summary>
 public sealed record TransferProgress(

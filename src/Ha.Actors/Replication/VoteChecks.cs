@@ -207,7 +207,7 @@ internal static class VoteChecks
         Votes(state, nodes) < Quorum(state)
         && nodes.Select(state.NameOf).Any(name => fenceBasis.Contains(name) && VotesOf(state, name) > 0);
 
-    private static bool IsAtLeastAsUpToDate(LogPosition own, LogPosition other) =>
+    public static bool IsAtLeastAsUpToDate(LogPosition own, LogPosition other) =>
         own.Epoch > other.Epoch || (own.Epoch == other.Epoch && own.Index >= other.Index);
 
     /// <summary>Returns the voters that are neither among these nodes nor in the fence basis.</summary>

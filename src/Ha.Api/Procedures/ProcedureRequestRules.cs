@@ -1,3 +1,4 @@
+using Ha.Actors.Membership;
 using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
@@ -26,6 +27,15 @@ internal static class ProcedureRequestRules
         if (named.Procedure is not { } wanted)
         {
             return named;
+        }
+
+        if (input.View.IsRestricted && !(request.DryRun && wanted.Kind == ClusterLeave.Kind.Name))
+        {
+            return Refuse(
+                wanted.Kind == NodePatch.Kind.Name
+                    ? $"{input.View.Self} is a witness, which may only vote and needs no drain. Install its updates directly, while the cluster is HEALTHY and no other host is being patched."
+                    : $"{WitnessRules.NotPermitted(input.View.Self)}.",
+                ExitCode.NotPermitted);
         }
 
         if (!input.View.IsActive)

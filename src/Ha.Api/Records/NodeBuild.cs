@@ -1,4 +1,5 @@
 using System.Reflection;
+using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 
@@ -65,5 +66,6 @@ internal static class NodeBuild
     public static CibChange? Pending(ReplicaView view, string name, string? value) =>
         view.IsActive && view.Cib.Status.Find(view.Self) is { IsProcessUp: true, Join: "member" } own
         && own.Attributes.FindFirst(name)?.Value != value
-            ? new CibChange.SetAttribute(view.Self, name, value, IsPermanent: false, "") : null;
+            && new CibChange.SetAttribute(view.Self, name, value, IsPermanent: false, "") is var change
+            && (!view.IsRestricted || WitnessRules.MayPropose(view.Self, change)) ? change : null;
 }

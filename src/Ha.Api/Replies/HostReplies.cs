@@ -35,6 +35,9 @@ internal static class HostRequestKind
     public const string SetSecret = "set-secret";
     public const string ListSecrets = "list-secrets";
     public const string ExchangeSecrets = "exchange-secrets";
+
+    /// <summary>Tells a witness which versions of the secrets the sender has, so that it can drop its copies.</summary>
+    public const string DropSecrets = "drop-secrets";
     public const string RotateKey = "rotate-key";
     public const string KeyStep = "key-step";
     public const string CheckAddresses = "check-addresses";
@@ -64,6 +67,9 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
     /// <summary>The asking node is not in the answering node's list.</summary>
     public const string NotMember = "not-member";
 
+    /// <summary>The node's member list has another key for the sender.</summary>
+    public const string KeyRefused = "key-refused";
+
     /// <summary>The node keeps a value of the secret that was set on that node only.</summary>
     public const string KeptLocal = "kept-local";
 
@@ -81,6 +87,7 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
     {
         Unreachable => $"The ha daemon on {Node} is unreachable.",
         Unsupported => $"{Node} does not support this request. Clusters that use corosync cannot pass it between nodes. If yours does not use corosync, run 'ha version' to check for an older ha on {Node}.",
+        KeyRefused => $"{Node} does not accept this node's key. Run 'ha node add NAME' there, and the printed join command here.",
         NotMember => $"{Node} does not list this node as a member.",
         _ => $"The request failed on {Node}. Run 'journalctl -u ha' there to look for the cause.",
     };

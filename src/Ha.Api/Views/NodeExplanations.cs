@@ -57,7 +57,7 @@ internal static class NodeExplanations
 
     /// <summary>Explains why a node whose host responds is not connected.</summary>
     public static string OfReachableHost(ReplicaView view, string node) =>
-        Has(view, node, PeerProblemKind.KeyMismatch) ? $"its cluster authentication key differs from that of {view.Self}" : DaemonDown;
+        Has(view, node, PeerProblemKind.KeyMismatch) ? $"its authentication key is not accepted by {view.Self}" : DaemonDown;
 
     private static bool Has(ReplicaView view, string node, PeerProblemKind kind) =>
         view.PeerProblems.Any(problem => problem.Node == node && problem.Kind == kind);

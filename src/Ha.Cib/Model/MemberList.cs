@@ -22,6 +22,12 @@ public sealed record ClusterMember(uint Id, string Name, int Votes, ValueList<st
     /// <summary>True if the node only votes; see <see cref="Witnesses"/>.</summary>
     public bool IsWitness { get; init; }
 
+    /// <summary>The node's public key; empty until the cluster is converted, or until the node's host joins.</summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>True if the other nodes accept only votes and its own status from this node.</summary>
+    public bool IsRestricted { get; init; }
+
     /// <summary>True if the node is waiting for its first vote.</summary>
     public bool IsLearner => Votes == 0 && WantedVotes is not null;
 }
@@ -44,6 +50,11 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
 
     private const string Leaving = "leaving";
     private const string Unchanged = "-";
+    private const string Restricted = "restricted";
+    private const string KeyPrefix = "key=";
+
+    /// <summary>True if each node authenticates with its own key.</summary>
+    public bool HasKeys => Members.Any(member => member.Key.Length > 0);
 
     /// <summary>Returns the committed list, or null if there is none, as with corosync.</summary>
     public static MemberList? Of(Configuration configuration) => Parse(TextOf(configuration));
@@ -99,12 +110,13 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
     }
 
     /// <summary>Returns the stored text: "REVISION LAST-ID", then "; ID NAME VOTES PENDING SERIAL ADDRESSES" for each
-    /// node, followed by "witness" if it is one.</summary>
+    /// node, followed by "witness", "restricted" and "key=KEY" where they apply.</summary>
     public override string ToString() => string.Join(
         "; ",
         Members.Select(member => FormattableString.Invariant(
             $"{member.Id} {member.Name} {member.Votes} {PendingOf(member)} {member.TokenSerial} {string.Join(',', member.Addresses)}")
-            + (member.IsWitness ? $" {WitnessWord}" : ""))
+            + (member.IsWitness ? $" {WitnessWord}" : "") + (member.IsRestricted ? $" {Restricted}" : "")
+                + (member.Key.Length > 0 ? $" {KeyPrefix}{member.Key}" : ""))
             .Prepend(FormattableString.Invariant($"{Revision} {LastId}")));
 
     /// <summary>Returns the named node, or null.</summary>
@@ -135,7 +147,7 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
         new(Option, ToString(), description, seen.Property(Option) ?? "");
 
     private static ClusterMember EnginePart(ClusterMember member) =>
-        new(member.Id, member.Name, member.Votes, member.Addresses);
+        member with { WantedVotes = null, IsLeaving = false, TokenSerial = 0, IsWitness = false };
 
     private static string PendingOf(ClusterMember member) =>
         member.IsLeaving ? Leaving : member.WantedVotes?.ToString(CultureInfo.InvariantCulture) ?? Unchanged;
@@ -149,6 +161,9 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
                 IsLeaving = pending == Leaving,
                 TokenSerial = (int)serial,
                 IsWitness = fields.Skip(6).Contains(WitnessWord),
+                IsRestricted = fields.Skip(6).Contains(Restricted),
+                Key = fields.Skip(6).FirstOrDefault(word => word.StartsWith(KeyPrefix, StringComparison.Ordinal))
+                    ?[KeyPrefix.Length..] ?? "",
             }
             : null;
 

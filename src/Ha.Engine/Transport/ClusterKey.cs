@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -5,8 +6,9 @@ using System.Text;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>The cluster's shared secret: a 32-byte P-256 private key. Each daemon creates a self-signed certificate
-/// from it and accepts only peers with the same public key. Certificate names, dates and issuers are ignored.</summary>
+/// <summary>The cluster's shared secret: a 32-byte P-256 private key. A daemon presents either a
+/// certificate for this key, or one for its own <see cref="NodeKey"/> with this key's signature. Certificate names,
+/// dates and issuers are ignored.</summary>
 public sealed class ClusterKey : IDisposable
 {
     /// <summary>The length of the secret in bytes.</summary>
@@ -17,7 +19,10 @@ public sealed class ClusterKey : IDisposable
     public const int MaxKeys = 2;
 
     /// <summary>The first line of a key file.</summary>
-    public const string Heading = "# The cluster key, identical on all nodes. Keep it secret: it gives full control of the cluster.\n";
+    public const string Heading = "# The cluster key, identical on all nodes. Keep it secret.\n";
+
+    // The certificate extension with the signature. An OID below 2.25 is a random UUID, and needs no registration.
+    private const string SignatureOid = "2.25.34527574643683218305602420849976824727";
 
     private static readonly DateTimeOffset s_from = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset s_until = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -25,6 +30,8 @@ public sealed class ClusterKey : IDisposable
     // Replaced certificates are kept until disposal, because a handshake may still use them.
     private readonly List<X509Certificate2> _certificates;
     private volatile List<byte[]> _accepted;
+    private ECDsa? _nodeKey;
+    private long _replacedAt;
 
     private ClusterKey(X509Certificate2 certificate, List<byte[]> accepted)
     {
@@ -35,7 +42,15 @@ public sealed class ClusterKey : IDisposable
 
     internal SslStreamCertificateContext Context { get; private set; }
 
-    /// <summary>The public key that this daemon presents.</summary>
+    internal SslStreamCertificateContext? NodeContext { get; private set; }
+
+    /// <summary>The time since the accepted keys last changed.</summary>
+    internal TimeSpan Age => TimeProvider.System.GetElapsedTime(Volatile.Read(ref _replacedAt));
+
+    /// <summary>The text of this node's own public key; empty if it has none.</summary>
+    public string PublicNodeKey { get; private set; } = "";
+
+    /// <summary>The public cluster key that this daemon presents or signs with.</summary>
     public byte[] PublicKey => _accepted[0];
 
     /// <summary>Generates a new random secret.</summary>
@@ -84,11 +99,9 @@ public sealed class ClusterKey : IDisposable
     public static ClusterKey? Read(string text, out string error)
     {
         var secrets = new List<byte[]>();
-        foreach (var line in text.TrimStart('\uFEFF').Split('\n').Select(line => line.Trim())
-            .Where(line => line.Length > 0 && line[0] != '#'))
+        foreach (var secret in SecretsIn(text))
         {
-            var secret = new byte[Bytes];
-            if (!Convert.TryFromBase64String(line, secret, out var length) || length != Bytes)
+            if (secret is null)
             {
                 error = $"the cluster key file has a line that is not a base64 key of {Bytes} bytes; copy the file from another node";
                 return null;
@@ -124,14 +137,65 @@ public sealed class ClusterKey : IDisposable
         return key?.ExportSubjectPublicKeyInfo();
     }
 
+    /// <summary>Adds this node's own key, which must be valid, and returns this object.</summary>
+    public ClusterKey WithNodeKey(byte[] secret)
+    {
+        _nodeKey = Import(secret)!;
+        var publicKey = _nodeKey.ExportSubjectPublicKeyInfo();
+        using var signer = _certificates[0].GetECDsaPrivateKey()!;
+        var signature = new AsnWriter(AsnEncodingRules.DER);
+        signature.WriteOctetString(signer.SignData(publicKey, HashAlgorithmName.SHA256));
+        var request = new CertificateRequest("CN=ha node", _nodeKey, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509Extension(SignatureOid, signature.Encode(), critical: false));
+        _certificates.Add(request.CreateSelfSigned(s_from, s_until));
+        NodeContext = SslStreamCertificateContext.Create(_certificates[^1], null, offline: true);
+        PublicNodeKey = NodeKey.TextOf(publicKey);
+        return this;
+    }
+
     /// <inheritdoc/>
-    public void Dispose() => _certificates.ForEach(certificate => certificate.Dispose());
+    public void Dispose()
+    {
+        _certificates.ForEach(certificate => certificate.Dispose());
+        _nodeKey?.Dispose();
+    }
+
+    /// <summary>Returns the secrets in a key file, with null for each line that is not one.</summary>
+    internal static List<byte[]?> SecretsIn(string text) =>
+    [
+        .. from line in text.TrimStart('\uFEFF').Split('\n', StringSplitOptions.TrimEntries)
+           where line.Length > 0 && line[0] != '#'
+           let secret = new byte[Bytes]
+           select Convert.TryFromBase64String(line, secret, out var length) && length == Bytes ? secret : null,
+    ];
+
+    internal byte[]? SignAsNode(ReadOnlySpan<byte> data) => _nodeKey?.SignData(data, HashAlgorithmName.SHA256);
+
+    /// <summary>Returns what a peer's certificate proves, or null if it is not from a holder of this key.</summary>
+    internal PeerIdentity? Identify(X509Certificate? certificate)
+    {
+        if (Handshake.PublicKeyOf(certificate) is not { } shown)
+        {
+            return null;
+        }
+
+        // The first two bytes are the tag and the length of the octet string.
+        if (((X509Certificate2)certificate!).Extensions[SignatureOid]?.RawData is not [_, _, .. var signature])
+        {
+            return IsOurs(shown) ? new PeerIdentity(shown, "") : null;
+        }
+
+        var signer = _accepted.Find(ours => NodeKey.HasSigned(NodeKey.TextOf(ours), shown, signature));
+        return signer is null ? null : new PeerIdentity(signer, NodeKey.TextOf(shown));
+    }
 
     /// <summary>Makes all later handshakes use another key, and takes ownership of it.</summary>
     internal void ReplaceWith(ClusterKey next)
     {
         _certificates.AddRange(next._certificates);
-        (_accepted, Context) = (next._accepted, next.Context);
+        next._nodeKey?.Dispose();
+        Volatile.Write(ref _replacedAt, TimeProvider.System.GetTimestamp());
+        (_accepted, Context, NodeContext) = (next._accepted, next.Context, next.NodeContext);
     }
 
     internal bool IsOurs(byte[] publicKey) =>

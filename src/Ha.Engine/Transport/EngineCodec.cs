@@ -19,6 +19,7 @@ public static class EngineCodec
     private const byte JoinAnnouncementKind = 5;
     private const byte AkkaFrameKind = 6;
     private const byte PoweredOffKind = 7;
+    private const byte NodesWithKeysKind = 8;
 
     /// <summary>Encodes a message.</summary>
     public static byte[] Encode(EngineMessage message)
@@ -46,8 +47,9 @@ public static class EngineCodec
                 writer.Number(request.Number).Bytes(request.Bytes);
                 break;
             case EngineMessage.Nodes { List: var list }:
-                writer.Kind(NodesKind).Number(list.Revision).Number(list.Port).Number(list.Heartbeat.Ticks)
-                    .Number(list.LostAfter.Ticks).Number(list.LastId).List(list.Nodes, Write);
+                writer.Kind(list.HasKeys ? NodesWithKeysKind : NodesKind).Number(list.Revision).Number(list.Port)
+                    .Number(list.Heartbeat.Ticks).Number(list.LostAfter.Ticks).Number(list.LastId)
+                    .List<EngineNode>(list.Nodes, list.HasKeys ? WriteWithKey : Write);
                 break;
             case EngineMessage.JoinAnnouncement { Status: var status }:
                 Write(writer.Kind(JoinAnnouncementKind), status.Name);
@@ -88,7 +90,8 @@ public static class EngineCodec
                 ReadRing(ref reader) ?? default, reader.Number(), reader.Bytes()),
             OrderKind => new EngineMessage.Order(
                 ReadRing(ref reader) ?? default, reader.Number(), ReadMember(ref reader), reader.Bytes()),
-            NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader)),
+            NodesKind => new EngineMessage.Nodes(ReadNodes(ref reader, ReadEngineNode)),
+            NodesWithKeysKind => new EngineMessage.Nodes(ReadNodes(ref reader, ReadNodeWithKey)),
             PoweredOffKind => new EngineMessage.PoweredOff(reader.Node(), reader.Text()),
             JoinAnnouncementKind => new EngineMessage.JoinAnnouncement(
                 new JoinStatus(ReadName(ref reader), reader.Flag() ? ReadName(ref reader) : null)),
@@ -120,7 +123,7 @@ public static class EngineCodec
             sender, number, heard, mutual, alive, ring, last, broken, led, IsLeaving: reader.Flag());
     }
 
-    private static NodeList ReadNodes(ref WireReader reader)
+    private static NodeList ReadNodes(ref WireReader reader, WireReader.Item<EngineNode> readNode)
     {
         var list = new NodeList
         {
@@ -129,7 +132,7 @@ public static class EngineCodec
             Heartbeat = new TimeSpan(reader.Number()),
             LostAfter = new TimeSpan(reader.Number()),
             LastId = reader.Node(),
-            Nodes = reader.List(ReadEngineNode),
+            Nodes = reader.List(readNode),
         };
         if (NodeListChecks.FirstError(list) is { Length: > 0 } error)
         {
@@ -141,6 +144,15 @@ public static class EngineCodec
 
     private static EngineNode ReadEngineNode(ref WireReader reader) =>
         new(reader.Node(), reader.Text(), (int)reader.Node(), reader.List(ReadAddress));
+
+    private static EngineNode ReadNodeWithKey(ref WireReader reader) =>
+        ReadEngineNode(ref reader) with { Key = reader.Text(), IsRestricted = reader.Flag() };
+
+    private static void WriteWithKey(WireWriter writer, EngineNode node)
+    {
+        Write(writer, node);
+        writer.Text(node.Key).Flag(node.IsRestricted);
+    }
 
     private static IPAddress ReadAddress(ref WireReader reader)
     {

@@ -8,8 +8,8 @@ using Ha.Resources.Tls;
 
 namespace Ha.Engine.Transport;
 
-/// <summary>Authenticates a connection between two engines: mutual TLS 1.3 with the cluster key, followed by an
-/// exchange of node and process IDs.</summary>
+/// <summary>Authenticates a connection between two engines: mutual TLS 1.3, followed by an exchange of node and
+/// process IDs.</summary>
 internal static class Handshake
 {
     /// <summary>The maximum duration of a handshake.</summary>
@@ -58,38 +58,47 @@ internal static class Handshake
 
     /// <summary>Performs the client side of the handshake.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="key">The cluster key.</param>
+    /// <param name="trust">This node's keys.</param>
     /// <param name="self">This daemon.</param>
     /// <param name="wanted">The ID of the node that is expected to answer.</param>
     /// <param name="cancel">Cancels the handshake.</param>
-    /// <returns>The daemon that answered.</returns>
-    public static async Task<LinkMember> Connect(
-        SslStream stream, ClusterKey key, LinkMember self, uint wanted, CancellationToken cancel)
+    /// <returns>The daemon that answered, or null if it does not have the key that is listed for it.</returns>
+    public static async Task<LinkMember?> Connect(
+        SslStream stream, PeerTrust trust, LinkMember self, uint wanted, CancellationToken cancel)
     {
-        await Secure(stream, key.Context, key.IsOurs, cancel);
+        var identity = await Secure(stream, trust, cancel);
         await stream.WriteAsync(EncodeIdentity(self, wanted), cancel);
         var (peer, _) = await ReadIdentity(stream, cancel);
-        return peer.NodeId == wanted ? peer
+        return peer.NodeId == wanted ? trust.Accepts(wanted, identity) ? peer : null
             : throw new InvalidDataException($"the node that answered has ID {peer.NodeId}, but nodes.conf lists ID {wanted} for that address; compare nodes.conf on both hosts");
+    }
+
+    /// <summary>Performs the client side of the TLS handshake with a node, and returns what it has proved.</summary>
+    public static async Task<PeerIdentity> Secure(
+        SslStream stream, PeerTrust trust, CancellationToken cancel, SslApplicationProtocol? protocol = null)
+    {
+        PeerIdentity? peer = null;
+        bool IsOurs(X509Certificate? shown) => (peer = trust.Key.Identify(shown)) is not null;
+        await Secure(stream, trust.Certificate, IsOurs, cancel, protocol);
+        return peer!;
     }
 
     /// <summary>Performs the client side of the TLS handshake.</summary>
     /// <param name="stream">The connection.</param>
     /// <param name="shown">The client certificate to present.</param>
-    /// <param name="isRight">Returns true if the server's public key is trusted.</param>
+    /// <param name="isRight">Returns true if the server's certificate is trusted.</param>
     /// <param name="cancel">Cancels the handshake.</param>
     /// <param name="protocol">The application protocol to offer; null for the engine's own.</param>
     public static Task Secure(
-        SslStream stream, SslStreamCertificateContext shown, Func<byte[], bool> isRight, CancellationToken cancel,
-        SslApplicationProtocol? protocol = null)
+        SslStream stream, SslStreamCertificateContext shown, Func<X509Certificate?, bool> isRight,
+        CancellationToken cancel, SslApplicationProtocol? protocol = null)
     {
         var options = TlsOptions.ForClient("ha");
         options.ApplicationProtocols = protocol is { } offered ? [offered] : null;
         options.ClientCertificateContext = shown;
         options.EnabledSslProtocols = SslProtocols.Tls13;
         options.AllowTlsResume = false;
-        options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
-            PublicKeyOf(certificate) is { } publicKey && isRight(publicKey);
+        options.RemoteCertificateValidationCallback = (_, certificate, _, _) => isRight(certificate);
         return stream.AuthenticateAsClientAsync(options, cancel);
     }
 
@@ -99,16 +108,16 @@ internal static class Handshake
 
     /// <summary>Performs the server side of the TLS handshake.</summary>
     /// <param name="stream">The connection.</param>
-    /// <param name="key">The cluster key.</param>
+    /// <param name="trust">This node's keys.</param>
     /// <param name="isInvited">Returns true if a public key belongs to a valid join token.</param>
     /// <param name="servesRequests">True to offer the protocol of <see cref="PeerRequests"/>.</param>
     /// <param name="cancel">Cancels the handshake.</param>
-    /// <returns>The public key of a joining host, or null if the client has the cluster key.</returns>
-    public static async Task<byte[]?> Secure(
-        SslStream stream, ClusterKey key, Func<byte[], bool> isInvited, bool servesRequests, CancellationToken cancel)
+    /// <returns>What a node has proved, or null if the client has a join token.</returns>
+    public static async Task<PeerIdentity?> Secure(
+        SslStream stream, PeerTrust trust, Func<byte[], bool> isInvited, bool servesRequests, CancellationToken cancel)
     {
-        byte[]? joinerKey = null;
-        var options = TlsOptions.ForServer(key.Context);
+        PeerIdentity? peer = null;
+        var options = TlsOptions.ForServer(trust.Certificate);
         options.ClientCertificateRequired = true;
         options.ApplicationProtocols = servesRequests ? [PeerRequests.Protocol] : null;
         options.EnabledSslProtocols = SslProtocols.Tls13;
@@ -116,12 +125,11 @@ internal static class Handshake
         options.AllowRenegotiation = false;
         options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
         {
-            var shown = PublicKeyOf(certificate);
-            joinerKey = shown is not null && !key.IsOurs(shown) && isInvited(shown) ? shown : null;
-            return joinerKey is not null || (shown is not null && key.IsOurs(shown));
+            peer = trust.Key.Identify(certificate);
+            return peer is not null || (PublicKeyOf(certificate) is { } shown && isInvited(shown));
         };
         await stream.AuthenticateAsServerAsync(options, cancel);
-        return joinerKey;
+        return peer;
     }
 
     /// <summary>Performs the server side of the ID exchange, after the TLS handshake.</summary>

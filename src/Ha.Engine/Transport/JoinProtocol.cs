@@ -3,13 +3,15 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using System.Text;
 using Ha.Actors.Replication;
 using Ha.Engine.Views;
 
 namespace Ha.Engine.Transport;
 
 /// <summary>The protocol by which a new host gets the node list and the cluster key over the engine's port. The host
-/// authenticates with its join token, and the cluster node with the cluster key.</summary>
+/// authenticates with its join token, and the cluster node with the key that the token names. If the list has node
+/// keys, the host answers with its own public key.</summary>
 public static class JoinProtocol
 {
     /// <summary>The time for sending the join data after the handshake. It is generous, because the token is already
@@ -26,14 +28,16 @@ public static class JoinProtocol
     /// quickly is not retried.</summary>
     /// <param name="token">The join token.</param>
     /// <param name="keep">Saves the received data and returns an error message, or an empty string on success.</param>
+    /// <param name="ownKey">Returns the public key of this host, after the data has been saved.</param>
     /// <param name="cancel">Cancels the request.</param>
     /// <returns>An error message that includes the fix; empty on success.</returns>
-    public static async Task<string> Join(JoinToken token, Func<JoinData, string> keep, CancellationToken cancel)
+    public static async Task<string> Join(
+        JoinToken token, Func<JoinData, string> keep, Func<string> ownKey, CancellationToken cancel)
     {
         for (var tries = 1; ; tries++)
         {
             var began = TimeProvider.System.GetTimestamp();
-            var (why, isRefused) = await TryEndpoints(token, keep, cancel);
+            var (why, isRefused) = await TryEndpoints(token, keep, ownKey, cancel);
             var wasQuick = TimeProvider.System.GetElapsedTime(began) < Handshake.Timeout * 0.9;
             if (why.Length == 0 || tries == MaxAttempts || (wasQuick && !isRefused))
             {
@@ -45,14 +49,14 @@ public static class JoinProtocol
     }
 
     private static async Task<(string Error, bool IsRefused)> TryEndpoints(
-        JoinToken token, Func<JoinData, string> keep, CancellationToken cancel)
+        JoinToken token, Func<JoinData, string> keep, Func<string> ownKey, CancellationToken cancel)
     {
         var (why, isRefused) = ("", false);
         foreach (var endpoint in token.Endpoints)
         {
             try
             {
-                return (await JoinThrough(token, endpoint, keep, cancel), false);
+                return (await JoinThrough(token, endpoint, keep, ownKey, cancel), false);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
@@ -74,17 +78,49 @@ public static class JoinProtocol
         return (why, isRefused);
     }
 
-    /// <summary>Sends the join data to a joining host.</summary>
-    /// <remarks>Waits for the host's confirmation, so that the connection stays open until it has the data.</remarks>
-    internal static async Task SendJoinData(SslStream stream, JoinData data, CancellationToken cancel)
+    /// <summary>Sends the join data to a host that has authenticated with a token, and records its key.</summary>
+    /// <remarks>The token is used up first. Otherwise several hosts could fetch the data at the same time, or one could
+    /// keep the token valid by never confirming.</remarks>
+    internal static async Task Serve(SslStream stream, IInvitations tokens, IPAddress from, CancellationToken cancel)
     {
+        if (tokens.ReadJoinData() is not { } data
+            || tokens.TryUse(Handshake.PublicKeyOf(stream.RemoteCertificate)!, from) is not { } node)
+        {
+            return;
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(TransferTimeout);
         var writer = new WireWriter().Text(data.Key).Bytes(EngineCodec.Encode(new EngineMessage.Nodes(data.Nodes)));
-        await stream.WriteAsync(Frames.Of(1, writer.Written), cancel);
-        await stream.ReadExactlyAsync(new byte[1], cancel);
+        await stream.WriteAsync(Frames.Of(1, writer.Written), limit.Token);
+        var answer = new byte[data.Nodes.HasKeys ? NodeKey.TextLength : 1];
+        await stream.ReadExactlyAsync(answer, limit.Token);
+        var key = Encoding.ASCII.GetString(answer);
+        if (NodeKey.IsText(key) && await tokens.RecordKey(node, key, limit.Token))
+        {
+            await stream.WriteAsync(new[] { Ack }, limit.Token);
+        }
+    }
+
+    private static async Task<string> SendKey(SslStream stream, string node, string key, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(TransferTimeout);
+        try
+        {
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(key), limit.Token);
+            await stream.ReadExactlyAsync(new byte[1], limit.Token);
+            return "";
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            return $"The cluster did not confirm this host's key. Run 'ha node add {node}' on a node that has quorum and is not a witness, and run the new join command here.";
+        }
     }
 
     private static async Task<string> JoinThrough(
-        JoinToken token, IPEndPoint endpoint, Func<JoinData, string> keep, CancellationToken cancel)
+        JoinToken token, IPEndPoint endpoint, Func<JoinData, string> keep, Func<string> ownKey,
+        CancellationToken cancel)
     {
         using var key = ClusterKey.Of(token.Secret) ?? throw new InvalidDataException("no secret");
         using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -94,7 +130,8 @@ public static class JoinProtocol
         await using var stream = new SslStream(new NetworkStream(socket));
         await Handshake.Secure(
             stream, key.Context,
-            shown => CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint),
+            certificate => Handshake.PublicKeyOf(certificate) is { } shown
+                && CryptographicOperations.FixedTimeEquals(JoinToken.FingerprintOf(shown), token.Fingerprint),
             limit.Token);
         JoinData? data = null;
         using var read = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -120,13 +157,18 @@ public static class JoinProtocol
             throw new InvalidDataException("no join data");
         }
 
-        var error = keep(data);
-        if (error.Length == 0)
+        if (keep(data) is { Length: > 0 } error)
         {
-            await stream.WriteAsync(new[] { Ack }, cancel);
+            return error;
         }
 
-        return error;
+        if (data.Nodes.HasKeys)
+        {
+            return await SendKey(stream, token.Node, ownKey(), cancel);
+        }
+
+        await stream.WriteAsync(new[] { Ack }, cancel);
+        return "";
     }
 
     private static JoinData? Read(ReadOnlySpan<byte> bytes)

@@ -10,7 +10,7 @@ namespace Ha.Engine.Transport;
 /// does not contain the cluster key.</summary>
 /// <param name="Node">The name of the joining node.</param>
 /// <param name="Secret">A private key whose public key the inviting node has stored.</param>
-/// <param name="Fingerprint">The fingerprint of the cluster's public key.</param>
+/// <param name="Fingerprint">The fingerprint of the public key that the inviting node presents.</param>
 /// <param name="Endpoints">The endpoints to connect to.</param>
 public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, ValueList<IPEndPoint> Endpoints)
 {
@@ -75,6 +75,11 @@ public interface IInvitations
     JoinData? ReadJoinData();
 
     /// <summary>Invalidates a join token before the join data is sent to the host at <paramref name="from"/>.</summary>
-    /// <returns>False if the token is no longer valid. Of several concurrent callers, at most one gets true.</returns>
-    bool TryUse(byte[] publicKey, IPAddress from);
+    /// <returns>The ID of the invited node, or null if the token is no longer valid. Of several concurrent callers, at
+    /// most one gets the ID.</returns>
+    uint? TryUse(byte[] publicKey, IPAddress from);
+
+    /// <summary>Puts the public key of a host that has used its token into the member list.</summary>
+    /// <returns>False if that failed.</returns>
+    Task<bool> RecordKey(uint node, string key, CancellationToken cancel);
 }

@@ -19,6 +19,9 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
 
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
     public bool HasOtherKey { get; init; }
+
+    /// <summary>True if it failed because the peer does not have the key that the node list has for it.</summary>
+    public bool HasUnlistedKey { get; init; }
 }
 
 /// <summary>Finds broken redundant links, blocked ports and key mismatches. Any other peer that has no connection and
@@ -38,6 +41,11 @@ internal sealed class LinkProblems
     /// <summary>The problems that have lasted long enough.</summary>
     public ValueList<PeerProblem> Current { get; private set; } = [];
 
+    /// <summary>Describes a node whose own key is not the listed one.</summary>
+    public static string UnlistedKey(string node) =>
+        $"{node} does not have the node key that the member list has for it, or runs a release before 1.0. "
+        + $"Upgrade it if necessary. Then run 'ha node add {node}' on another node, and the printed join command on {node}.";
+
     /// <summary>Records the present state of the connections, and returns true if <see cref="Current"/>
     /// changed.</summary>
     public bool Update(IEnumerable<(string Node, PeerLinks? Links)> peers, int port, TimeSpan now)
@@ -55,6 +63,8 @@ internal sealed class LinkProblems
     {
         { Outbound: 0, HasOtherKey: true } => [new PeerProblem(
             node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
+        { Outbound: 0, HasUnlistedKey: true } =>
+            [new PeerProblem(node, PeerProblemKind.KeyMismatch, UnlistedKey(node))],
         { IsSilent: true } => [],
         { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,

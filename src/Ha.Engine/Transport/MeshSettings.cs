@@ -6,18 +6,18 @@ namespace Ha.Engine.Transport;
 
 /// <summary>The settings of a <see cref="TlsMesh"/>.</summary>
 /// <param name="Self">This daemon.</param>
-/// <param name="Key">The cluster key.</param>
+/// <param name="Trust">This node's keys, and those that it accepts.</param>
 /// <param name="Listen">This node's listening endpoints, one per network.</param>
 /// <param name="Peers">The other nodes and their endpoints.</param>
 /// <param name="LostAfter">The failure detection time, from which the TCP timeouts are derived.</param>
 /// <param name="Invitations">The join tokens that let a host connect without the cluster key in order to fetch
 /// it.</param>
 internal sealed record MeshSettings(
-    LinkMember Self, ClusterKey Key, ValueList<IPEndPoint> Listen, ValueList<MeshPeer> Peers, TimeSpan LostAfter,
+    LinkMember Self, PeerTrust Trust, ValueList<IPEndPoint> Listen, ValueList<MeshPeer> Peers, TimeSpan LostAfter,
     IInvitations Invitations)
 {
     /// <summary>Answers <see cref="PeerRequests"/>; null if this daemon accepts none.</summary>
-    public Func<byte[], CancellationToken, Task<byte[]>>? OnRequest { get; init; }
+    public Func<EngineNode, byte[], CancellationToken, Task<byte[]>>? OnRequest { get; init; }
 }
 
 /// <summary>Another node of the mesh.</summary>

@@ -31,6 +31,8 @@ internal sealed class PeerConnection(
     private readonly HashSet<IPEndPoint> _otherKeyAt = [];
     private long _number = firstNumber;
     private string _lastWarning = "";
+    private bool _hasUnlistedKey;
+    private bool _isRefused;
 
     /// <summary>The sequence number of the last message sent.</summary>
     public long Number
@@ -58,6 +60,7 @@ internal sealed class PeerConnection(
                 peer.Addresses.Where(address => !_open.Exists(path => path.Address.Equals(address))).ToValueList())
             {
                 HasOtherKey = _otherKeyAt.Count > 0,
+                HasUnlistedKey = _hasUnlistedKey,
             };
         }
     }
@@ -190,6 +193,7 @@ internal sealed class PeerConnection(
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException
                 or InvalidDataException or OperationCanceledException or ObjectDisposedException)
             {
+                _hasUnlistedKey = false;
                 SetOtherKey(address, e is AuthenticationException);
                 Explain(address, e);
                 if (Handshake.IsClosedByPeer(e))
@@ -214,7 +218,7 @@ internal sealed class PeerConnection(
         }
     }
 
-    // Opens one connection and sends on it until it ends.
+    // Opens one connection and sends on it until it ends. Returns false if either side refused the other.
     private async Task<bool> RunConnection(IPEndPoint address, int network, CancellationToken cancel)
     {
         using var socket = NewSocket(address, network);
@@ -225,9 +229,14 @@ internal sealed class PeerConnection(
         await socket.ConnectAsync(address, limit.Token);
         limit.CancelAfter(Handshake.TimeoutAmong(settings.Peers.Count));
         await using var stream = new SslStream(new NetworkStream(socket));
-        var daemon = await Handshake.Connect(stream, settings.Key, settings.Self, peer.Node, limit.Token);
-        _lastWarning = "";
+        var answered = await Handshake.Connect(stream, settings.Trust, settings.Self, peer.Node, limit.Token);
+        (_lastWarning, _hasUnlistedKey, _isRefused) = ("", answered is null, false);
         SetOtherKey(address, false);
+        if (answered is not { } daemon)
+        {
+            return false;
+        }
+
         connectedPeers.Open(daemon);
         var (isClosedByPeer, isOrderly) = (false, false);
         using var path = new SendQueue(address, CancellationTokenSource.CreateLinkedTokenSource(cancel));
@@ -263,13 +272,21 @@ internal sealed class PeerConnection(
             connectedPeers.Close(daemon, isClosedByPeer && !cancel.IsCancellationRequested, isOrderly);
         }
 
-        return true;
+        return !_isRefused;
     }
 
     // Reads from an outbound connection to detect when it closes. A peer sends only one message on such a connection:
     // its node list, if this node is not in that list.
-    private Task Listen(SslStream stream, LinkMember daemon, CancellationToken cancel) =>
-        Frames.Read(stream, (_, message) => events.OnMessage(daemon, message), cancel);
+    private Task Listen(SslStream stream, LinkMember daemon, CancellationToken cancel)
+    {
+        void OnRefusal(long _, ReadOnlyMemory<byte> message)
+        {
+            _isRefused = true;
+            events.OnMessage(daemon, message);
+        }
+
+        return Frames.Read(stream, OnRefusal, cancel);
+    }
 
     private void SetOtherKey(IPEndPoint address, bool hasOtherKey)
     {

@@ -123,11 +123,12 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             limit.CancelAfter(slots == _members ? Handshake.TimeoutAmong(_nodes.Count) : Handshake.Timeout);
             try
             {
-                if (await Handshake.Secure(
-                    stream, settings.Key, settings.Invitations.IsInvited, settings.OnRequest is not null, limit.Token)
-                    is { } guest)
+                var identity = await Handshake.Secure(
+                    stream, settings.Trust, settings.Invitations.IsInvited, settings.OnRequest is not null,
+                    limit.Token);
+                if (identity is null)
                 {
-                    await ServeJoin(stream, guest, from, cancel);
+                    await JoinProtocol.Serve(stream, settings.Invitations, from, cancel);
                     return;
                 }
 
@@ -135,12 +136,12 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                 {
                     isWaiting = false;
                     slots.Release();
-                    await ServeRequest(socket, stream, cancel);
+                    await ServeRequest(socket, stream, identity, cancel);
                     return;
                 }
 
                 var daemon = await Handshake.Accept(stream, settings.Self, limit.Token);
-                if (!_nodes.Contains(daemon.NodeId))
+                if (!_nodes.Contains(daemon.NodeId) || !settings.Trust.Accepts(daemon.NodeId, identity))
                 {
                     await RejectUnknownNode(stream, daemon, limit.Token);
                     return;
@@ -149,7 +150,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                 isWaiting = false;
                 slots.Release();
                 OnPeerConnected(daemon.NodeId);
-                await Read(stream, daemon, cancel);
+                await Read(stream, daemon, settings.Trust.Watch(daemon.NodeId, identity, settings.Self.NodeId), cancel);
             }
             catch (Exception e) when (e is AuthenticationException or InvalidDataException)
             {
@@ -170,7 +171,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
     }
 
-    private async Task ServeRequest(Socket socket, SslStream stream, CancellationToken cancel)
+    private async Task ServeRequest(Socket socket, SslStream stream, PeerIdentity identity, CancellationToken cancel)
     {
         if (!await _requests.WaitAsync(Handshake.Timeout, cancel))
         {
@@ -180,23 +181,11 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         try
         {
             Handshake.Prepare(socket, PeerRequests.StallTimeout);
-            await PeerRequests.Serve(stream, settings, _nodes, cancel);
+            await PeerRequests.Serve(stream, settings, identity, cancel);
         }
         finally
         {
             _requests.Release();
-        }
-    }
-
-    // The token is used up before the key is sent. Otherwise several hosts could fetch the key at the same time, or one
-    // could keep the token valid by never confirming.
-    private async Task ServeJoin(SslStream stream, byte[] joinerKey, IPAddress from, CancellationToken cancel)
-    {
-        if (settings.Invitations.ReadJoinData() is { } data && settings.Invitations.TryUse(joinerKey, from))
-        {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(JoinProtocol.TransferTimeout);
-            await JoinProtocol.SendJoinData(stream, data, limit.Token);
         }
     }
 
@@ -210,17 +199,25 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
         }
 
         await stream.ShutdownAsync();
+        if (_nodes.Contains(daemon.NodeId) && settings.Trust.Nodes.Find(daemon.NodeId) is { } listed)
+        {
+            throw new InvalidDataException(LinkProblems.UnlistedKey(listed.Name).TrimEnd('.'));
+        }
+
         throw new InvalidDataException($"the connecting host has the cluster key, but its node ID {daemon.NodeId} is not in this node's nodes.conf. "
             + "If that node was just added, it will connect once the new node list has arrived here; if it was removed, stop ha on it");
     }
 
-    private async Task Read(SslStream stream, LinkMember daemon, CancellationToken cancel)
+    private async Task Read(SslStream stream, LinkMember daemon, Func<bool> mayStayOpen, CancellationToken cancel)
     {
+        void Receive(long number, ReadOnlyMemory<byte> message) => connectedPeers.Receive(
+            daemon, number, mayStayOpen() ? message : throw new IOException("the peer's key is no longer accepted"));
+
         var (isClosedByPeer, isOrderly) = (false, false);
         connectedPeers.Open(daemon);
         try
         {
-            await Frames.Read(stream, (number, message) => connectedPeers.Receive(daemon, number, message), cancel);
+            await Frames.Read(stream, Receive, cancel);
             (isClosedByPeer, isOrderly) = (true, true);
         }
         catch (Exception e) when (Handshake.IsClosedByPeer(e))

@@ -20,11 +20,14 @@ public enum PeerRequestOutcome
 
     /// <summary>The node's list does not contain the sender.</summary>
     UnknownSender,
+
+    /// <summary>The node's list has another key for the sender.</summary>
+    WrongKey,
 }
 
 /// <summary>Sends one request to another daemon and reads its answer, outside the log and the ordered messages. It
 /// carries data that must not be replicated, such as secrets.</summary>
-/// <remarks>A request has its own connection to the engine's port, authenticated with the cluster key. The protocol is
+/// <remarks>A request has its own connection to the engine's port, authenticated like the others. The protocol is
 /// selected with ALPN (RFC 7301). An older release selects none, so the client closes the connection without sending
 /// anything, and that release logs nothing.</remarks>
 public static class PeerRequests
@@ -40,6 +43,7 @@ public static class PeerRequests
     private const byte Accepted = 1;
     private const byte UnknownSender = 2;
     private const byte WrongNode = 3;
+    private const byte WrongKey = 4;
 
     // Longer than the engine's own limits, because nothing fails over if a request is slow.
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(4);
@@ -51,13 +55,14 @@ public static class PeerRequests
     public static async Task<(PeerRequestOutcome Outcome, byte[] Answer)> Send(
         NodeList list, uint from, EngineNode to, ClusterKey key, byte[] request, CancellationToken cancel)
     {
+        var trust = new PeerTrust(key, () => list);
         foreach (var endpoint in list.EndpointsOf(to))
         {
             var isSent = false;
             try
             {
                 using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                await using var stream = await Connect(socket, endpoint, key, cancel);
+                await using var stream = await Connect(socket, endpoint, trust, to.Id, cancel);
                 if (stream.NegotiatedApplicationProtocol != Protocol)
                 {
                     return (PeerRequestOutcome.Unsupported, []);
@@ -70,9 +75,7 @@ public static class PeerRequests
                 var verdict = await Read(stream, cancel);
                 if (verdict is not [Accepted])
                 {
-                    return (
-                        verdict is [UnknownSender] ? PeerRequestOutcome.UnknownSender : PeerRequestOutcome.Unreachable,
-                        []);
+                    return (OutcomeOf(verdict), []);
                 }
 
                 isSent = true;
@@ -94,25 +97,34 @@ public static class PeerRequests
 
     /// <summary>Answers one request on an authenticated connection.</summary>
     internal static async Task Serve(
-        SslStream stream, MeshSettings settings, HashSet<uint> peers, CancellationToken cancel)
+        SslStream stream, MeshSettings settings, PeerIdentity identity, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(StallTimeout);
         var ids = await Read(stream, limit.Token);
+        var from = ids.Length == 8 ? settings.Trust.Nodes.Find(BinaryPrimitives.ReadUInt32BigEndian(ids)) : null;
+        var isMember = from is not null && from.Id != settings.Self.NodeId;
         var verdict = ids.Length != 8 || BinaryPrimitives.ReadUInt32BigEndian(ids.AsSpan(4)) != settings.Self.NodeId
             ? WrongNode
-            : peers.Contains(BinaryPrimitives.ReadUInt32BigEndian(ids)) ? Accepted : UnknownSender;
+            : !isMember ? UnknownSender : settings.Trust.Accepts(from!.Id, identity) ? Accepted : WrongKey;
         await Write(stream, [verdict], limit.Token);
         if (verdict == Accepted)
         {
             var request = await Read(stream, limit.Token);
             limit.CancelAfter(MaxDuration);
-            await Write(stream, await settings.OnRequest!(request, limit.Token), limit.Token);
+            await Write(stream, await settings.OnRequest!(from!, request, limit.Token), limit.Token);
         }
     }
 
+    private static PeerRequestOutcome OutcomeOf(byte[] refusal) => refusal switch
+    {
+        [UnknownSender] => PeerRequestOutcome.UnknownSender,
+        [WrongKey] => PeerRequestOutcome.WrongKey,
+        _ => PeerRequestOutcome.Unreachable,
+    };
+
     private static async Task<SslStream> Connect(
-        Socket socket, IPEndPoint endpoint, ClusterKey key, CancellationToken cancel)
+        Socket socket, IPEndPoint endpoint, PeerTrust trust, uint node, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_connectTimeout);
@@ -122,8 +134,8 @@ public static class PeerRequests
         var stream = new SslStream(new NetworkStream(socket));
         try
         {
-            await Handshake.Secure(stream, key.Context, key.IsOurs, limit.Token, Protocol);
-            return stream;
+            return trust.Accepts(node, await Handshake.Secure(stream, trust, limit.Token, Protocol))
+                ? stream : throw new AuthenticationException("the node does not have its listed key");
         }
         catch
         {

@@ -125,7 +125,8 @@ internal static class AddressCommand
 
         // Start from the newest list, or the change would be lost or would undo another one.
         var answers = await new PeerClient(settings).AskAll(new HostRequest(HostRequestKind.ReadNodes), session.Cancel);
-        var newest = answers.Select(answer => answer.Data is null ? null : NodesFile.Read("nodes.conf", answer.Data).List)
+        var newest = answers.Where(answer => !new PeerClient(settings).IsRestricted(answer.Node))
+            .Select(answer => answer.Data is null ? null : NodesFile.Read("nodes.conf", answer.Data).List)
             .OfType<NodeList>().Append(session.File).MaxBy(list => list.Revision)!;
         var next = With(newest, changed);
         var isNew = next != newest;
@@ -138,6 +139,8 @@ internal static class AddressCommand
         var own = changed.Find(node => node.Name == settings.Name);
         var isAlone = answers.All(answer => answer.State == HostAnswer.Unreachable);
         var refusal = NodeListChecks.FirstErrorOfNew(next) is { Length: > 0 } error ? error
+            : isNew && !isAlone && new PeerClient(settings).IsRestricted(settings.Name)
+            ? $"{WitnessRules.NotPermitted(settings.Name)} first, and then repeat it here."
             : answers.FirstOrDefault(answer => answer.State == HostAnswer.NotMember) is { } removed ? removed.Problem()
             : own?.Addresses.FirstOrDefault(address =>
                 !IPAddress.IsLoopback(address) && !LocalAddresses.All().Contains(address)) is { } missing

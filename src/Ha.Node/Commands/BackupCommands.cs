@@ -6,6 +6,7 @@ using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
+using Ha.Node.Hosting;
 using Ha.Node.Hosts;
 using Ha.Node.Settings;
 
@@ -172,7 +173,7 @@ internal static class BackupCommands
             .SelectMany(file => SharedSecretFile.NamesIn(file.Bytes)).ToList();
         var kept = backup.Files
             .Where(file => file is not { Place: BackupLocation.Host, Name: "cluster.key" or "nodes.conf" }
-                && file.Place != BackupLocation.State
+                && file.Name != NodeKeyFile.NameOf(backup.Node ?? "") && file.Place != BackupLocation.State
                 && !(file.Place == BackupLocation.Secrets && shared.Contains(file.Name))).ToList();
         if (kept.Count == backup.Files.Count || !File.Exists(call.Socket)
             || (await client.ReadCib(cancel)).State is not { Active: true })
@@ -180,7 +181,7 @@ internal static class BackupCommands
             return backup;
         }
 
-        call.Note("This node is in a running cluster with quorum, so cluster.key, nodes.conf, the cluster-wide secrets and the web UI's access tokens are not restored. To restore them too, stop ha first.");
+        call.Note("This node is in a running cluster with quorum, so cluster.key, its own key, nodes.conf, the cluster-wide secrets and the web UI's access tokens are not restored. To restore them too, stop ha first.");
         return backup with { Files = kept };
     }
 

@@ -264,9 +264,11 @@ internal static class ClusterCommands
                 return call.Fail(ExitCode.Usage, "The text that you entered is not a join token. Copy the whole line that 'ha cluster make' or 'ha node add' printed.");
             }
 
-            return await JoinedList(settings, token, cancel) is { } list
+            var standing = await JoinStanding.Of(settings, token, cancel);
+            return standing.JoinedList is { } list
                 ? Unchanged(call, list, $"This host is already {token.Node} in this cluster.{(File.Exists(call.Socket) ? "" : " If ha is not running here, run 'systemctl enable --now ha'.")}")
-                : SetupSteps.Refusal(settings) is { Length: > 0 } refusal ? call.Fail(ExitCode.Refused, refusal)
+                : SetupSteps.Refusal(settings) is { Length: > 0 } refusal && !standing.NeedsKeys
+                ? call.Fail(ExitCode.Refused, refusal)
                 : parsed.GetValue(dryRun) ? Unchanged(
                     call, new NodeList(),
                     $"Would join the cluster at {token.Endpoints[0]} as {token.Node}. The join token was not tested, because it works only once.")
@@ -275,32 +277,28 @@ internal static class ClusterCommands
         return command;
     }
 
-    // Returns the node list if this host already is the token's node. A node that was replaced while it was down still
-    // has the name and the key, so the other nodes are asked too.
-    private static async Task<NodeList?> JoinedList(NodeSettings settings, JoinToken token, CancellationToken cancel)
-    {
-        var peers = new PeerClient(settings);
-        using var key = EngineFiles.Of(settings).ReadKey(out _);
-        return key is not null && settings.Name == token.Node
-            && JoinToken.FingerprintOf(key.PublicKey).AsSpan().SequenceEqual(token.Fingerprint)
-            && peers.ReadNodes() is { } list && list.Nodes.Any(node => node.Name == token.Node)
-            && (await peers.AskAll(new HostRequest(HostRequestKind.Ping), cancel))
-                .All(answer => answer.State != HostAnswer.NotMember) ? list : null;
-    }
-
     private static async Task<int> Join(
         Invocation call, NodeSettings settings, string config, JoinToken token, CancellationToken cancel)
     {
-        var joined = new NodeList();
+        var (joined, ownKey) = (new NodeList(), "");
         var stored = await StoredLog.ReadConfiguration(settings, cancel);
         string SaveJoinData(JoinData data)
         {
-            joined = data.Nodes;
-            return PrepareHost(call, settings, stored, data.Nodes, token.Node) is { Length: > 0 } refusal
-                ? refusal : SetupSteps.SaveFiles(settings, config, token.Node, data.Nodes, data.Key);
+            if (PrepareHost(call, settings, stored, data.Nodes, token.Node) is { Length: > 0 } refusal)
+            {
+                return refusal;
+            }
+
+            (ownKey, var keyError) = data.Nodes.HasKeys ? NodeKeyFile.Ensure(settings with { Name = token.Node }) : ("", "");
+            joined = data.Nodes with
+            {
+                Nodes = [.. data.Nodes.Nodes.Select(one => one.Name == token.Node ? one with { Key = ownKey } : one)],
+            };
+            return keyError.Length > 0
+                ? keyError : SetupSteps.SaveFiles(settings, config, token.Node, joined, data.Key);
         }
 
-        if (await JoinProtocol.Join(token, SaveJoinData, cancel) is { Length: > 0 } error)
+        if (await JoinProtocol.Join(token, SaveJoinData, () => ownKey, cancel) is { Length: > 0 } error)
         {
             return call.Fail(ExitCode.Refused, error);
         }

@@ -7,6 +7,7 @@ using Ha.Cli;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
 using Ha.Node.Hosts;
 using Ha.Node.Settings;
 
@@ -109,6 +110,7 @@ internal static class ClusterRestoreCommand
         var files = backup.Files.Where(file => file switch
         {
             { Place: BackupLocation.Host, Name: "nodes.conf" or "cluster.key" } => false,
+            { Place: BackupLocation.Host } when file.Name == NodeKeyFile.NameOf(backup.Node ?? "") => false,
             { Place: BackupLocation.Host, Name: "node.conf" } => backup.Node == self,
             { Place: BackupLocation.Host } or { Name: SharedSecretFile.FileName or "page-tokens.json" } => true,
             _ => isSameHost,

@@ -127,7 +127,9 @@ internal static class LeaveCommand
             return null;
         }
 
-        if (await (hasQuorum ? StopInTurn(call, settings, cancel) : StopAlone(call, settings, cancel)) is { } error)
+        // A witness may not start a procedure. The dry run has shown that the others keep quorum without it.
+        var isInTurn = hasQuorum && !new PeerClient(settings).IsRestricted(settings.Name);
+        if (await (isInTurn ? StopInTurn(call, settings, cancel) : StopAlone(call, settings, cancel)) is { } error)
         {
             return error;
         }

@@ -47,7 +47,8 @@ internal static class MembershipCommands
             return code != ExitCode.Ok ? code : session.Done(session.IsDryRun
                 ? $"Would remove {node}."
                 : $"Removed {node}. Delete any mention of it from cluster.conf before the next 'ha apply'. "
-                    + $"If {node} ever joined, it may still have the cluster key, with which nodes authenticate to each other. To invalidate that copy, run 'ha cluster rotate-key'.");
+                    + (session.Members.HasKeys ? $"The key of {node} is revoked. If you no longer trust that host, change the secrets that it had."
+                        : $"If {node} ever joined, it may still have the cluster key, with which nodes authenticate to each other. To invalidate that copy, run 'ha cluster rotate-key'."));
         });
     }
 

@@ -54,7 +54,10 @@ internal static class HistoryBackfill
     /// messages.</summary>
     public static HistoryPeers PeersOf(ReplicaView view)
     {
-        var all = view.Cib.Configuration.Nodes.Select(node => node.Name).Where(name => name != view.Self).ToList();
+        // Direct messages from a restricted member are dropped, so it can neither ask nor answer.
+        var all = view.Cib.Configuration.Nodes.Select(node => node.Name)
+            .Except(view.EngineNodes.Where(node => node.IsRestricted).Select(node => node.Name))
+            .Where(name => name != view.Self && !view.IsRestricted).ToList();
         return new HistoryPeers(
             view.Epoch is EpochState.Active active && NodeBuild.FirstReleaseMember(view.Cib) is null
                 ? [.. all.Where(active.Members.Contains)] : [],

@@ -30,8 +30,9 @@ internal static class EngineChoice
         : new CorosyncLink(Group, settings.Name, settings.AllowPlaintextRing);
 
     private static EngineFiles FilesOf(NodeSettings settings, INodeGateway node, Action<LogLevel, string> log) =>
-        new(settings.NodesFile, settings.KeyFile, EngineFiles.InvitationsOf(settings))
+        new(settings.NodesFile, settings.KeyFile, NodeKeyFile.PathOf(settings), EngineFiles.InvitationsOf(settings))
         {
+            JoinedKeys = new JoinedKeys(settings, node),
             Committed = () => MemberList.Of(node.View.Cib.Configuration),
             OnTokenUsed = (name, from) =>
             {

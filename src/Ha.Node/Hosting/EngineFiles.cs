@@ -11,8 +11,9 @@ namespace Ha.Node.Hosting;
 /// <summary>The embedded engine's files on this host.</summary>
 /// <param name="nodes">The path of the node list.</param>
 /// <param name="key">The path of the cluster key.</param>
+/// <param name="nodeKey">The path of this node's own key.</param>
 /// <param name="invitations">The pending join invitations.</param>
-internal sealed class EngineFiles(string nodes, string key, Invitations invitations) : IEngineFiles
+internal sealed class EngineFiles(string nodes, string key, string nodeKey, Invitations invitations) : IEngineFiles
 {
     private const string NoCluster =
         "This host is not in a cluster yet. Create one with 'ha cluster make NAME=ADDRESS ...', or join one with 'ha cluster join TOKEN' ('ha node add' prints the token). "
@@ -23,6 +24,9 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
 
     /// <summary>Called with the node's name and the host's address when a join token is used.</summary>
     public Action<string, IPAddress> OnTokenUsed { get; init; } = static (_, _) => { };
+
+    /// <summary>Records the keys of joining hosts; null outside the daemon.</summary>
+    public JoinedKeys? JoinedKeys { get; init; }
 
     /// <inheritdoc/>
     public long Stamp => File.GetLastWriteTimeUtc(nodes).Ticks;
@@ -56,23 +60,35 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
             return null;
         }
 
-        if (FileStat.Of(key) is { Kind: FileKind.File } facts
-            && (facts.Mode & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0)
+        var hasNodeKey = File.Exists(nodeKey);
+        if (!hasNodeKey && ReadNodes(out _) is { HasKeys: true })
         {
-            error = $"{key} is accessible to all users of this host, and it gives full control of the cluster. Run 'chmod 600 {key}'.";
+            error = $"This node's own key {nodeKey} is missing. {NodeKeyFile.Advice}";
             return null;
         }
 
-        (var bytes, error) = ClusterFileInput.ReadBytes(key);
-        if (bytes is null)
+        if (NodeKeyFile.ReadPrivate(key, out error) is not { } text)
         {
             return null;
         }
 
-        var read = ClusterKey.Read(System.Text.Encoding.UTF8.GetString(bytes), out var keyError);
+        var secret = hasNodeKey ? NodeKeyFile.Read(nodeKey, out error) : null;
+        if (hasNodeKey && secret is null)
+        {
+            return null;
+        }
+
+        var read = ClusterKey.Read(text, out var keyError);
         error = read is null ? $"{key}: {keyError}" : "";
-        return read;
+        return secret is null ? read : read?.WithNodeKey(secret);
     }
+
+    /// <inheritdoc/>
+    public string CreateNodeKey() => NodeKeyFile.Create(nodeKey);
+
+    /// <inheritdoc/>
+    Task<bool> IInvitations.RecordKey(uint node, string key, CancellationToken cancel) =>
+        JoinedKeys?.Record(node, key, cancel) ?? Task.FromResult(false);
 
     /// <inheritdoc/>
     public string WriteNodes(NodeList list) => SettingsFile.Write(nodes, NodesFile.Write(list));
@@ -89,19 +105,19 @@ internal sealed class EngineFiles(string nodes, string key, Invitations invitati
             : null;
 
     /// <inheritdoc/>
-    public bool TryUse(byte[] publicKey, IPAddress from)
+    public uint? TryUse(byte[] publicKey, IPAddress from)
     {
         if (invitations.Take(publicKey) is not { } invitation || !invitation.IsValidIn(Committed()))
         {
-            return false;
+            return null;
         }
 
         OnTokenUsed(ReadJoinData()?.Nodes.Nodes.FirstOrDefault(node => node.Id == invitation.NodeId)?.Name ?? "unknown", from);
-        return true;
+        return invitation.NodeId;
     }
 
     public static EngineFiles Of(NodeSettings settings) =>
-        new(settings.NodesFile, settings.KeyFile, InvitationsOf(settings));
+        new(settings.NodesFile, settings.KeyFile, NodeKeyFile.PathOf(settings), InvitationsOf(settings));
 
     /// <summary>Returns the invitation store in the node's state directory.</summary>
     public static Invitations InvitationsOf(NodeSettings settings) =>

@@ -43,8 +43,9 @@ internal sealed class Invitations(string directory)
         error = error.Length > 0 ? error : PrivateFile.Write(
             PathOf(ClusterKey.PublicKeyOf(secret)!),
             FormattableString.Invariant($"{Now + (long)Lifetime.TotalSeconds} {invitee.Id} {serial}"));
+        var presented = here.Key.Length > 0 ? NodeKey.BytesOf(here.Key) : key.PublicKey;
         return error.Length > 0 ? (null, error) : (new JoinToken(
-            invitee.Name, secret, JoinToken.FingerprintOf(key.PublicKey),
+            invitee.Name, secret, JoinToken.FingerprintOf(presented),
             here.Addresses.Select(address => new System.Net.IPEndPoint(address, list.Port)).ToValueList()), "");
     }
 

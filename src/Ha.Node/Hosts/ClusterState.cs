@@ -1,3 +1,4 @@
+using Ha.Node.Hosting;
 using Ha.Node.Settings;
 
 namespace Ha.Node.Hosts;
@@ -41,7 +42,8 @@ internal static class ClusterState
             // interrupted command can be repeated.
             var entries = Directory.GetFileSystemEntries(state).Where(path => s_prefixes.Any(
                 name => Path.GetFileName(path).StartsWith(name, StringComparison.Ordinal)));
-            foreach (var path in entries.Prepend(settings.KeyFile).Append(settings.NodesFile).Where(Path.Exists))
+            string[] paths = [settings.KeyFile, NodeKeyFile.PathOf(settings), .. entries, settings.NodesFile];
+            foreach (var path in paths.Where(Path.Exists))
             {
                 Action<string, string> move = Directory.Exists(path) ? Directory.Move : File.Move;
                 move(path, Path.Combine(directory, Path.GetFileName(path)));

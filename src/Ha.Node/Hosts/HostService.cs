@@ -49,8 +49,7 @@ internal sealed class HostService : IDisposable
     {
         (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
         Shutdown = new JointShutdown(settings, node, leave);
-        Secrets = new SecretSharing(
-            settings, () => node.View.LinkMembers, name => Witnesses.Contains(node.View.Cib.Configuration, name), warn);
+        Secrets = new SecretSharing(settings, () => node.View.LinkMembers, IsWitness, warn);
         _ = Secrets.Run(_ended.Token);
     }
 
@@ -73,7 +72,8 @@ internal sealed class HostService : IDisposable
             HostRequestKind.SetSecret => Guarded(() => Secrets.Set(request, AllNodes, cancel)),
             HostRequestKind.ListSecrets => Guarded(() => Task.FromResult<HostAnswer[]>([ListSecrets()])),
             HostRequestKind.Command => AdminRelay.Run(request, _settings.Name, principal),
-            HostRequestKind.RotateKey => Ask([AllNodes[0]], request, cancel, PeerRequests.MaxDuration),
+            HostRequestKind.RotateKey => Ask(
+                [AllNodes.First(node => !_peers.IsRestricted(node))], request, cancel, PeerRequests.MaxDuration),
             HostRequestKind.Report => Ask(
                 AllNodes.Where(node => node != _settings.Name), request, cancel, PeerRequests.MaxDuration),
             HostRequestKind.Ping or HostRequestKind.CheckAddresses or HostRequestKind.Stop
@@ -83,10 +83,11 @@ internal sealed class HostService : IDisposable
         };
 
     /// <summary>Answers another node's request.</summary>
-    public async Task<byte[]> FromPeer(byte[] bytes, CancellationToken cancel)
+    public async Task<byte[]> FromPeer(EngineNode sender, byte[] bytes, CancellationToken cancel)
     {
         var answers = await Guarded(async () =>
-            [await CarryOut(JsonSerializer.Deserialize(bytes, ReplyJson.Default.HostRequest)!, cancel)]);
+            JsonSerializer.Deserialize(bytes, ReplyJson.Default.HostRequest) is { } request && MayAsk(sender, request)
+                ? [await CarryOut(request, cancel)] : [Failed(WitnessRules.NotPermitted(sender.Name) + ".")]);
         return JsonSerializer.SerializeToUtf8Bytes(answers[0], ReplyJson.Default.HostAnswer);
     }
 
@@ -110,6 +111,15 @@ internal sealed class HostService : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();
+
+    private static bool MayAsk(EngineNode sender, HostRequest request) => !sender.IsRestricted
+        || request.Kind is HostRequestKind.Ping or HostRequestKind.ReadNodes
+        || (request.Kind == HostRequestKind.RemoveNode && request.Name == sender.Name);
+
+    // A new node has nodes.conf before it has the log.
+    private bool IsWitness(string name) => Witnesses.Contains(_node.View.Cib.Configuration, name)
+        || (_node.View.EngineNodes is { IsEmpty: false } nodes
+            ? nodes.Any(node => node.Name == name && node.IsRestricted) : _peers.IsRestricted(name));
 
     private async Task<HostAnswer[]> Ask(
         IEnumerable<string> nodes, HostRequest request, CancellationToken cancel, TimeSpan? timeout = null)
@@ -136,6 +146,7 @@ internal sealed class HostService : IDisposable
     {
         HostRequestKind.Ping => Ok(),
         HostRequestKind.ExchangeSecrets => Secrets.Serve(request),
+        HostRequestKind.DropSecrets => Secrets.Drop(request),
         HostRequestKind.KeyStep => _keys.Step(request),
 
         // A rotation continues if its client goes away.

@@ -1,6 +1,7 @@
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine.Transport;
+using Ha.Node.Hosting;
 using Ha.Node.Settings;
 
 namespace Ha.Node.Hosts;
@@ -8,8 +9,8 @@ namespace Ha.Node.Hosts;
 /// <summary>Replaces the cluster key on all nodes while they run.</summary>
 /// <remarks>A key file has the key that the node presents, and optionally a second key that it accepts. Each step is
 /// completed on all nodes before the next begins, so every node always accepts the key that any other presents. The
-/// first steps make all nodes present the same key, which repairs an interrupted rotation. Only the node with the
-/// lowest ID runs rotations, so two cannot interleave.</remarks>
+/// first steps make all nodes present the same key, which repairs an interrupted rotation. Only the first full
+/// member runs rotations, so two cannot interleave.</remarks>
 /// <param name="settings">This node's settings.</param>
 /// <param name="reload">Makes the engine read the key file, and returns an error message.</param>
 internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
@@ -88,8 +89,15 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
 
             var error = next.SequenceEqual(keys) ? "" : PrivateFile.Write(settings.KeyFile, ClusterKey.Heading + text);
             error = error.Length > 0 || request.Name == Check ? error : reload();
+            error = error.Length > 0 || request.Name != Finish ? error : RevokeJoinTokens();
             return new HostAnswer(settings.Name, error.Length > 0 ? HostAnswer.Failed : HostAnswer.Ok, error);
         }
+    }
+
+    private string RevokeJoinTokens()
+    {
+        var tokens = EngineFiles.InvitationsOf(settings);
+        return tokens.All().Select(token => tokens.Revoke(token.NodeId)).FirstOrDefault(error => error.Length > 0) ?? "";
     }
 
     private string[] ReadKeys() =>

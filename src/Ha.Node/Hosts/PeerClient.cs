@@ -16,6 +16,10 @@ internal sealed class PeerClient(NodeSettings settings)
     /// <summary>Returns nodes.conf; null with corosync, or if this host is in no cluster.</summary>
     public NodeList? ReadNodes() => settings.IsEmbedded ? EngineFiles.Of(settings).ReadNodes(out _) : null;
 
+    /// <summary>Returns true for a witness whose requests and answers are not trusted.</summary>
+    public bool IsRestricted(string name) =>
+        ReadNodes()?.Nodes.Any(node => node.Name == name && node.IsRestricted) is true;
+
     /// <summary>Sends a request to all other nodes of nodes.conf.</summary>
     public Task<HostAnswer[]> AskAll(HostRequest request, CancellationToken cancel) => Ask(
         ReadNodes()?.Nodes.Select(node => node.Name).Where(name => name != settings.Name) ?? [], request, cancel);
@@ -42,6 +46,7 @@ internal sealed class PeerClient(NodeSettings settings)
             {
                 PeerRequestOutcome.Answered => Read(name, answer),
                 PeerRequestOutcome.Unsupported => new HostAnswer(name, HostAnswer.Unsupported),
+                PeerRequestOutcome.WrongKey => new HostAnswer(name, HostAnswer.KeyRefused),
                 PeerRequestOutcome.UnknownSender => new HostAnswer(name, HostAnswer.NotMember),
                 _ => new HostAnswer(name, HostAnswer.Unreachable),
             };

@@ -47,6 +47,7 @@ internal sealed class SecretSharing(
                 _file.Merge([]);
                 isComplete = !(await Exchange(nodes, "", cancel)).Any(answer =>
                     answer.State is HostAnswer.Unreachable or HostAnswer.Failed && connected().Contains(answer.Node));
+                await TellWitnesses(cancel);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
             {
@@ -74,6 +75,18 @@ internal sealed class SecretSharing(
 
         var isChanged = _file.Merge(SharedSecretFile.Decode(request.Data));
         return AnswerOf(request.Name, isChanged) with { Data = SharedSecretFile.Encode(_file.All()) };
+    }
+
+    /// <summary>On a witness, removes the copies of cluster-wide secrets that it has from its time as a full member. It
+    /// keeps any version that the sender lacks, which may be the only copy.</summary>
+    public HostAnswer Drop(HostRequest request)
+    {
+        if (isWitness(settings.Name))
+        {
+            _file.Drop(SharedSecretFile.Decode(request.Data));
+        }
+
+        return new HostAnswer(settings.Name, HostAnswer.Ok);
     }
 
     /// <summary>Sets or removes a secret. The first answer is this node's.</summary>
@@ -158,6 +171,16 @@ internal sealed class SecretSharing(
         return error.Length > 0
             ? new HostAnswer(node, HostAnswer.Failed, error)
             : new HostAnswer(node, HostAnswer.KeptLocal) { Changed = isChanged };
+    }
+
+    private async Task TellWitnesses(CancellationToken cancel)
+    {
+        if (!isWitness(settings.Name) && _file.All() is [_, ..] secrets
+            && connected().Where(isWitness).ToList() is [_, ..] witnesses)
+        {
+            var versions = SharedSecretFile.Encode(secrets.Select(secret => secret with { Value = null }));
+            await _peers.Ask(witnesses, new HostRequest(HostRequestKind.DropSecrets) { Data = versions }, cancel);
+        }
     }
 
     private HostAnswer AnswerOf(string name, bool isChanged) => new(

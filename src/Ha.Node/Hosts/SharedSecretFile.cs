@@ -104,6 +104,24 @@ internal sealed class SharedSecretFile(string stateDirectory)
         }
     }
 
+    /// <summary>Removes the secrets of which another node has the same or a later version. Local values stay.</summary>
+    public void Drop(SharedSecret[] elsewhere)
+    {
+        lock (_gate)
+        {
+            var all = All().ToLookup(own => elsewhere.Any(other => other.Name == own.Name && !own.IsNewerThan(other)));
+            foreach (var secret in all[true].Where(one => HashOfFile(one.Name) is not null && !IsLocal(one.Name)))
+            {
+                if (Store.Delete(secret.Name) is { Length: > 0 } error)
+                {
+                    throw new IOException(error);
+                }
+            }
+
+            Save(all[false]);
+        }
+    }
+
     /// <summary>Sets or removes this node's own value. After a removal, the cluster-wide value applies again.</summary>
     /// <returns>An error message; empty on success.</returns>
     public string SetLocal(string name, string? value)

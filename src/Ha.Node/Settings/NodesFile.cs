@@ -19,7 +19,7 @@ internal static class NodesFile
         + "# If you edit it by hand, increase 'revision' below. The other nodes then copy the edited list.\n";
 
     private static readonly string[] s_keys = ["revision", "port", "heartbeat", "lost-after", "last-id", "nodes"];
-    private static readonly string[] s_nodeKeys = ["id", "votes", "addresses"];
+    private static readonly string[] s_nodeKeys = ["id", "votes", "addresses", "restricted", "key"];
 
     /// <summary>Parses the file's content.</summary>
     /// <returns>The node list (null if there are errors) and all diagnostics.</returns>
@@ -72,9 +72,10 @@ internal static class NodesFile
         {
             var addresses = string.Join(", ", node.Addresses.Select(address => $"\"{address}\""));
             var votes = node.Votes == 1 ? "" : $", votes = {node.Votes}";
+            var trust = (node.IsRestricted ? ", restricted = true" : "") + (node.Key.Length > 0 ? $", key = \"{node.Key}\"" : "");
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"  {HoconWriter.Key(node.Name)} {{ id = {node.Id}{votes}, addresses = [{addresses}] }}\n");
+                $"  {HoconWriter.Key(node.Name)} {{ id = {node.Id}{votes}, addresses = [{addresses}]{trust} }}\n");
         }
 
         return text.Append("}\n").ToString();
@@ -101,7 +102,11 @@ internal static class NodesFile
         };
         return new EngineNode(
             (uint)reading.Number(body.Get("id"), "id", 0), field.Name, (int)reading.Number(body.Get("votes"), "votes", 1),
-            addresses.Select(reading.Address).OfType<IPAddress>().ToValueList());
+            addresses.Select(reading.Address).OfType<IPAddress>().ToValueList())
+        {
+            Key = reading.Text(body.Get("key"), "key"),
+            IsRestricted = BooleanText.IsTrue(reading.Text(body.Get("restricted"), "restricted")),
+        };
     }
 
     // Reads typed values and collects all errors with their locations.
@@ -131,6 +136,16 @@ internal static class NodesFile
             }
 
             return value as HoconObject;
+        }
+
+        public string Text(HoconValue? value, string name)
+        {
+            if (value is not (HoconScalar or null))
+            {
+                Error(value.At, $"'{name}' is {value.Kind}; copy its value from nodes.conf on another node");
+            }
+
+            return (value as HoconScalar)?.Text ?? "";
         }
 
         public long Number(HoconValue? value, string name, long unset)

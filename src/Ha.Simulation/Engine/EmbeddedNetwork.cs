@@ -61,13 +61,17 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <summary>The node list of each host; null if all hosts are permanent members.</summary>
     public SimulatedNodeLists? Lists { get; set; }
 
+    /// <summary>The witness that may only vote, or null. It must be set before the daemons start.</summary>
+    public string? Restricted { get; set; }
+
     private ViewConfig Config =>
         new(Faults.Heartbeat ?? Faults.DetectionTime / HeartbeatsUntilLost, Faults.DetectionTime);
 
     /// <inheritdoc/>
     public void StartEngine(uint node)
     {
-        var nodes = Lists?.NodesOf(node) ?? _nodes;
+        var nodes = Lists?.NodesOf(node)
+            ?? [.. _nodes.Select(one => one with { IsRestricted = one.Name == Restricted })];
         if (HostOf(node) is { State: null, Link: { IsOpen: true } link } host && nodes.Any(one => one.NodeId == node))
         {
             var self = new LinkMember(node, ++_process);

@@ -20,6 +20,7 @@ public sealed class HandshakeTests
         engine.Start();
         using var certificate = IssuedBy($"http://{issuer.LocalEndpoint}/issuer.crt");
         using var key = ClusterKey.Of(ClusterKey.Generate())!;
+        var trust = new PeerTrust(key, () => new Ha.Engine.NodeList());
         using var connection = new TcpClient(AddressFamily.InterNetwork);
         await connection.ConnectAsync((IPEndPoint)engine.LocalEndpoint);
         await using var client = new SslStream(connection.GetStream());
@@ -28,7 +29,7 @@ public sealed class HandshakeTests
         var connecting = Handshake.Secure(
             client, SslStreamCertificateContext.Create(certificate, null, offline: true), _ => true, default);
         await Assert.ThrowsAsync<AuthenticationException>(
-            () => Handshake.Secure(server, key, _ => false, servesRequests: false, default));
+            () => Handshake.Secure(server, trust, _ => false, servesRequests: false, default));
         await connecting.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.False(issuer.Pending());

@@ -22,20 +22,20 @@ public sealed class JoinTests : IDisposable
 
         var token = JoinToken.Read($" {TokenOf(_nodes.Secret)}\n")!;
         Assert.Equal("n2", token.Node);
-        Assert.Equal("", await JoinProtocol.Join(token, Keep, CancellationToken.None));
+        Assert.Equal("", await JoinProtocol.Join(token, Keep, () => "", default));
         Assert.Equal(_nodes.Files[1].List, gift!.Nodes);
         Assert.Equal(ClusterKey.Write(_nodes.Secret), gift.Key);
 
         _nodes.Wait(() => _nodes.Files[1].Invited.Count == 0, "the invitation is over");
         gift = null;
-        Assert.Contains("rejected the join token", await JoinProtocol.Join(token, Keep, CancellationToken.None), StringComparison.Ordinal);
+        Assert.Contains("rejected the join token", await JoinProtocol.Join(token, Keep, () => "", default), StringComparison.Ordinal);
         Assert.Null(gift);
     }
 
     [Fact]
     public async Task A_join_waits_for_a_daemon_that_has_not_opened_its_port_yet()
     {
-        var joining = JoinProtocol.Join(TokenOf(_nodes.Secret), _ => "", CancellationToken.None);
+        var joining = JoinProtocol.Join(TokenOf(_nodes.Secret), _ => "", () => "", default);
         Start();
         Assert.Equal("", await joining);
     }
@@ -45,8 +45,8 @@ public sealed class JoinTests : IDisposable
     {
         Start();
         var token = TokenOf(_nodes.Secret);
-        Assert.Equal("the disk is full", await JoinProtocol.Join(token, _ => "the disk is full", CancellationToken.None));
-        var error = await JoinProtocol.Join(token, _ => "", CancellationToken.None);
+        Assert.Equal("the disk is full", await JoinProtocol.Join(token, _ => "the disk is full", () => "", default));
+        var error = await JoinProtocol.Join(token, _ => "", () => "", default);
         Assert.Contains("rejected the join token", error, StringComparison.Ordinal);
     }
 
@@ -54,7 +54,7 @@ public sealed class JoinTests : IDisposable
     public async Task Nobody_takes_a_key_from_somebody_else_than_the_token_means()
     {
         Start();
-        var answer = await JoinProtocol.Join(TokenOf(ClusterKey.Generate()), _ => "", CancellationToken.None);
+        var answer = await JoinProtocol.Join(TokenOf(ClusterKey.Generate()), _ => "", () => "", default);
         Assert.Contains("another cluster", answer, StringComparison.Ordinal);
     }
 

@@ -153,11 +153,15 @@ internal sealed class MemoryFiles(NodeList list, byte[] secret) : IEngineFiles
 
     public JoinData? ReadJoinData() => new(List, ClusterKey.Write(secret));
 
-    public bool TryUse(byte[] publicKey, System.Net.IPAddress from)
+    public string CreateNodeKey() => "";
+
+    public Task<bool> RecordKey(uint node, string key, CancellationToken cancel) => Task.FromResult(false);
+
+    public uint? TryUse(byte[] publicKey, System.Net.IPAddress from)
     {
         lock (Invited)
         {
-            return Invited.Remove(Convert.ToBase64String(publicKey));
+            return Invited.Remove(Convert.ToBase64String(publicKey)) ? 2 : null;
         }
     }
 }

@@ -20,7 +20,7 @@ public sealed class PeerRequestTests
         var isListening = false;
         using var link = new EmbeddedLink("n1", new MemoryFiles(list, secret))
         {
-            OnRequest = isSupported ? (request, _) => Task.FromResult<byte[]>([.. request, 2]) : null,
+            OnRequest = isSupported ? (_, request, _) => Task.FromResult<byte[]>([.. request, 2]) : null,
         };
         link.Start(happened => isListening |= happened is LinkEvent.Connected);
         Eventually.True(() => Volatile.Read(ref isListening));

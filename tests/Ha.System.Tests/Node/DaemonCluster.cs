@@ -91,6 +91,12 @@ internal sealed class DaemonCluster : IDisposable
         _daemons[node] = Process.Start(start)!;
     }
 
+    public void Kill(string node)
+    {
+        _daemons[node].Kill();
+        _daemons[node].WaitForExit();
+    }
+
     /// <summary>Waits until that many nodes are online, and no node is waiting for its vote.</summary>
     public Task WaitForVoters(string node, int online) => Eventually.TrueAsync(
         async () => (await Run(node, "status")).Reply is { } status && status["nodes"] is JsonArray nodes

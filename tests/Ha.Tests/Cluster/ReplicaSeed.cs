@@ -5,11 +5,11 @@ namespace Ha.Tests.Cluster;
 /// <summary>One seed: replicas alone, split and crashed in the middle of everything; fails by assertion.</summary>
 internal static class ReplicaSeed
 {
-    public static void Run(int seed, bool isNasty = false)
+    public static void Run(int seed, bool isNasty = false, uint witness = 0)
     {
         var random = new Random(seed * 7919);
         var count = isNasty ? 3 + (2 * random.Next(2)) : 1 + random.Next(5);
-        var world = new ReplicaWorld(seed, count);
+        var world = new ReplicaWorld(seed, count, witness);
         world.Tick(TimeSpan.FromSeconds(1));
         for (var round = 0; round < (isNasty ? 150 : 40); round++)
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.Simulation.Engine;
 
 namespace Ha.Tests.Cluster;
 
@@ -9,14 +10,15 @@ namespace Ha.Tests.Cluster;
 internal sealed class ReplicaWorld
 {
     private readonly Random _random;
+    private readonly uint _witness;
     private readonly Dictionary<uint, Replica> _replicas = [];
     private readonly Dictionary<int, Queue<(LinkMember Sender, byte[] Bytes)>> _buses = [];
     private ulong _ring = 4;
     private uint _process = 100;
 
-    public ReplicaWorld(int seed, int count)
+    public ReplicaWorld(int seed, int count, uint witness = 0)
     {
-        _random = new Random(seed);
+        (_random, _witness) = (new Random(seed), witness);
         for (var node = 1u; node <= count; node++)
         {
             _replicas[node] = new Replica(node);
@@ -217,14 +219,20 @@ internal sealed class ReplicaWorld
         replica.ProcessId = _process++;
         replica.Config = new ReplicaConfig(
             OwnNames.GetValueOrDefault(node, $"n{node}"), $"inc-{replica.ProcessId}", $"cluster-{node}", TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3), 1000);
+        replica.Config = _witness == 0 ? replica.Config : replica.Config with
+        {
+            Keys = new SimulatedKeys(isRestricted: node == _witness),
+            EntriesBeforeSnapshot = 20,
+            EntriesBetweenDigests = 5,
+        };
         replica.State = ReplicaMachine.Start(replica.Disk.Load(), damage, Now);
         Step(replica, new ReplicaInput.Engine(new LinkEvent.Connected(
             new LinkMember(node, replica.ProcessId), $"n{node}",
             ListOf(Lists.GetValueOrDefault(node, [.. _replicas.Keys])), _replicas.Count == 2 && IsTwoNode)));
     }
 
-    private static ValueList<LinkNode> ListOf(uint[] nodes) =>
-        nodes.Select(id => new LinkNode(id, $"n{id}", 1)).ToValueList();
+    private ValueList<LinkNode> ListOf(uint[] nodes) =>
+        nodes.Select(id => new LinkNode(id, $"n{id}", 1) { IsRestricted = id == _witness }).ToValueList();
 
     private void Announce(int side, List<Replica> members)
     {

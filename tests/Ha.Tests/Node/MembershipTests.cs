@@ -224,14 +224,14 @@ public sealed class MembershipTests : IDisposable
         Start("n1", "n2");
         var list = new NodeList().With(Members);
         var invitations = new Invitations(_directory);
-        var files = new EngineFiles("nodes.conf", "cluster.key", invitations) { Committed = () => Members };
+        var files = new EngineFiles("nodes.conf", "cluster.key", "node-n1.key", invitations) { Committed = () => Members };
         using var key = ClusterKey.Of(ClusterKey.Generate())!;
         byte[] Issue() => ClusterKey.PublicKeyOf(
             invitations.Invite(list, list.Nodes[2], list.Nodes[0], key, Members.Find("n3")!.TokenSerial).Token!.Secret)!;
 
         var (replaced, token) = (Issue(), Issue());
         Assert.False(files.IsInvited(replaced));
-        Assert.Equal(1, Enumerable.Range(0, 8).AsParallel().Count(_ => files.TryUse(token, IPAddress.Loopback)));
+        Assert.Equal(1, Enumerable.Range(0, 8).AsParallel().Count(_ => files.TryUse(token, IPAddress.Loopback) == 3));
 
         var revoked = Issue();
         Commit(MemberRequestRules.RevokeTokens(_cib, Members, Members.Find("n3")!, "revoked", "").Change!);

@@ -1,0 +1,51 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Engine.Transport;
+
+namespace Ha.Engine;
+
+// The part of the link that holds this node's keys, and signs with them.
+public sealed partial class EmbeddedLink : IMemberKeys
+{
+    private ClusterKey? _key;
+
+    /// <inheritdoc/>
+    public string PublicKey => _key?.PublicNodeKey ?? "";
+
+    private RelayedMessages Relayed => field ??= new RelayedMessages(this);
+
+    /// <summary>Reads the key files again, and uses them for new connections.</summary>
+    /// <returns>An error message; empty on success.</returns>
+    public string ReloadKey()
+    {
+        var next = files.ReadKey(out var error);
+        lock (_gate)
+        {
+            if (next is not null && _key?.PublicNodeKey == next.PublicNodeKey)
+            {
+                _key.ReplaceWith(next);
+                return "";
+            }
+        }
+
+        next?.Dispose();
+        return next is null || _key is null ? error
+            : $"The node key file of {self} has changed since ha started there. Restore the file, or restart ha.";
+    }
+
+    /// <inheritdoc/>
+    public byte[] Sign(ReadOnlySpan<byte> data)
+    {
+        lock (_gate)
+        {
+            return _key?.SignAsNode(data) ?? [];
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool IsSignedByFullMember(byte[] data, byte[] signature) =>
+        _list.Nodes.Any(node => !node.IsRestricted && NodeKey.HasSigned(node.Key, data, signature));
+
+    private IEnumerable<PeerProblem> OwnKeyProblems(uint id) => _list.HasKeys && _list.Find(id)?.Key != PublicKey
+        ? [new PeerProblem(self, PeerProblemKind.KeyMismatch, LinkProblems.UnlistedKey(self))] : [];
+}

@@ -1,0 +1,51 @@
+using Ha.Api.Replies;
+using Ha.Engine;
+using Ha.Engine.Transport;
+using Ha.Node.Hosting;
+using Ha.Node.Hosts;
+using Ha.Node.Settings;
+
+namespace Ha.Node.Commands;
+
+/// <summary>How a host that runs <c>ha cluster join</c> relates to the token's cluster.</summary>
+/// <param name="JoinedList">The node list if the host already is the token's node; otherwise null.</param>
+/// <param name="NeedsKeys">True if it is that node, but its keys are missing or are no longer accepted.</param>
+internal sealed record JoinStanding(NodeList? JoinedList, bool NeedsKeys)
+{
+    private static readonly JoinStanding s_unrelated = new(null, NeedsKeys: false);
+
+    public static async Task<JoinStanding> Of(NodeSettings settings, JoinToken token, CancellationToken cancel)
+    {
+        var peers = new PeerClient(settings);
+        if (settings.Name != token.Node || peers.ReadNodes() is not { } list
+            || list.Nodes.All(node => node.Name != token.Node))
+        {
+            return s_unrelated;
+        }
+
+        // A node that was replaced while it was down still has the name and the keys.
+        var answers = await peers.AskAll(new HostRequest(HostRequestKind.Ping), cancel);
+        if (answers.Any(answer => answer.State == HostAnswer.NotMember))
+        {
+            return s_unrelated;
+        }
+
+        using var key = EngineFiles.Of(settings).ReadKey(out _);
+        bool IsIssuer(byte[] shown) => JoinToken.FingerprintOf(shown).AsSpan().SequenceEqual(token.Fingerprint);
+        var isOwnCluster = (key is not null && IsIssuer(key.PublicKey))
+            || list.Nodes.Any(node => node.Key.Length > 0 && IsIssuer(NodeKey.BytesOf(node.Key)));
+        var isIssuerListed = token.Endpoints.Any(at => list.Nodes.Any(node => node.Addresses.Contains(at.Address)));
+        if (key is null || answers.Any(answer => answer.State == HostAnswer.KeyRefused))
+        {
+            return new JoinStanding(null, NeedsKeys: isOwnCluster || (!list.HasKeys && isIssuerListed));
+        }
+
+        // If no node answers, this host may have a cluster key from before a rotation.
+        if (isOwnCluster && !IsIssuer(key.PublicKey) && answers.All(answer => answer.State != HostAnswer.Ok))
+        {
+            return new JoinStanding(null, NeedsKeys: true);
+        }
+
+        return isOwnCluster ? new JoinStanding(list, NeedsKeys: false) : s_unrelated;
+    }
+}

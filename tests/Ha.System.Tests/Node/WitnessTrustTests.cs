@@ -1,0 +1,134 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Api.Replies;
+using Ha.Engine;
+using Ha.Engine.Transport;
+using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
+using Ha.Node.Hosts;
+using Ha.Node.Settings;
+
+namespace Ha.Tests.Node;
+
+/// <summary>Real daemons, and a client that has all the files of the witness n3 but none of its own checks.</summary>
+[Trait("Tier", "full/integration")]
+public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
+{
+    private readonly DaemonCluster _cluster = new();
+
+    public async Task InitializeAsync()
+    {
+        await _cluster.Create();
+        await _cluster.Ok("n1", "node drain n3 --wait 2m");
+        await _cluster.Ok("n1", "node add n3 --witness");
+        Eventually.True(() => ((string[])["n1", "n2", "n3"]).All(node => new PeerClient(SettingsOf(node)).IsRestricted("n3")));
+        await _cluster.WaitForVoters("n1", 3);
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public async Task A_witness_gets_no_secret_changes_nothing_and_runs_nothing_and_cannot_connect_once_removed()
+    {
+        Eventually.True(() => _cluster.Secret("n3", "db") is null, "the witness drops the secret that it had");
+        Assert.Contains("is a witness", $"{(await _cluster.Run("n3", "stop app")).Reply}", StringComparison.Ordinal);
+        _cluster.Kill("n3");
+        await _cluster.WaitForVoters("n1", 2);
+
+        await AssertRequestsAreRefused();
+        Assert.Equal(PeerRequestOutcome.WrongKey, await PingAs(2));
+        await AssertChangesAreDropped();
+        await _cluster.WaitForVoters("n1", 2);
+
+        var list = EngineFiles.Of(SettingsOf("n3")).ReadNodes(out _);
+        await _cluster.Ok("n1", "node remove n3");
+        await Eventually.TrueAsync(async () => await PingAs(3, list) == PeerRequestOutcome.UnknownSender);
+        Assert.Equal(PeerRequestOutcome.WrongKey, await PingAs(2, list));
+        _cluster.Start("n3");
+        Eventually.True(() => Journal("n3").Contains("was removed from the cluster", StringComparison.Ordinal));
+        Assert.Equal(["start n1 first"], _cluster.Operations);
+    }
+
+    [Fact]
+    public async Task A_host_that_lost_its_key_rejoins_without_quorum_and_the_witness_can_leave()
+    {
+        await _cluster.Ok("n2", "cluster rotate-key");
+        await _cluster.Ok("n1", "pause");
+        _cluster.Kill("n3");
+        _cluster.Kill("n2");
+        File.Delete(NodeKeyFile.PathOf(SettingsOf("n2")));
+        await Eventually.TrueAsync(async () => (long?)(await _cluster.Run("n1", "status")).Reply!["epoch"] is 0);
+
+        var token = (await _cluster.Ok("n1", "node add n2"))["invited"]![0]!["token"];
+        Assert.True((bool)(await _cluster.Ok("n2", $"cluster join {token}"))["changed"]!);
+        _cluster.Start("n2");
+        _cluster.Start("n3");
+        await _cluster.WaitForVoters("n3", 3);
+        Assert.False((bool)(await _cluster.Ok("n2", $"cluster join {token}"))["changed"]!);
+
+        await _cluster.Ok("n1", "resume --wait 2m");
+        await _cluster.Ok("n3", "cluster leave --yes");
+        Eventually.True(() => new PeerClient(SettingsOf("n1")).ReadNodes()?.Nodes.Count == 2);
+        Assert.Equal(["start n1 first"], _cluster.Operations);
+    }
+
+    private string Journal(string node) => File.ReadAllText($"{_cluster.Root}/{node}/journal");
+
+    private NodeSettings SettingsOf(string node) =>
+        NodeFile.Read("node.conf", File.ReadAllBytes(_cluster.Config(node)), new NodeSettings()).Settings!;
+
+    private async Task<PeerRequestOutcome> PingAs(uint id, NodeList? list = null)
+    {
+        var files = EngineFiles.Of(SettingsOf("n3"));
+        using var key = files.ReadKey(out _)!;
+        list ??= files.ReadNodes(out _)!;
+        return (await PeerRequests.Send(list, id, list.Nodes[0], key, [.. "{\"kind\":\"ping\"}"u8], default)).Outcome;
+    }
+
+    private async Task AssertRequestsAreRefused()
+    {
+        var kinds = typeof(HostRequestKind).GetFields().Select(field => (string)field.GetValue(null)!);
+        foreach (var kind in kinds.Except([HostRequestKind.Ping, HostRequestKind.ReadNodes]))
+        {
+            var request = new HostRequest(kind) { Name = "n2", Nodes = ["n2"] };
+            var answer = (await new PeerClient(SettingsOf("n3")).Ask(["n1"], request, default))[0];
+            Assert.StartsWith("n3 is a witness", answer.Text, StringComparison.Ordinal);
+            Assert.Null(answer.Data);
+        }
+    }
+
+    // The last change is one that a witness may make. Once it is appended, the leader has seen the others too.
+    private async Task AssertChangesAreDropped()
+    {
+        var entry = new HistoryEntry { Operation = OperationName.Start };
+        var start = new OperationIntent { Node = "n2", ResourceId = "app", Agent = new("ocf", "test", "app"), Entry = entry };
+        (string Id, CibChange Change)[] changes =
+        [
+            ("forged-configuration", new CibChange.SetConfiguration(Cib.Empty.Configuration, "", null, "")),
+            ("forged-start", new CibChange.RecordIntent("T1", [start], 0)),
+            ("allowed", new CibChange.SetAttribute("n3", DiskReport.Attribute, null, IsPermanent: false, "")),
+        ];
+        var appended = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        using var link = new EmbeddedLink("n3", EngineFiles.Of(SettingsOf("n3")));
+        link.Start(happened =>
+        {
+            if (happened is not LinkEvent.Delivered { Message: var part }
+                || !ClusterMessageCodec.TryDecode(part.Span[MessageParts.HeaderBytes..], out var message, out _)
+                || message is not ClusterMessage.Append append)
+            {
+                return;
+            }
+
+            appended.Enqueue(append.RequestId);
+            foreach (var (id, change) in changes)
+            {
+                var operation = new ClusterMessage.Operation(append.View, append.Epoch, id, "root", CibCodec.Encode(change));
+                link.Multicast(MessageParts.Split(ClusterMessageCodec.Encode(operation), 1).Single());
+            }
+        });
+        await Eventually.TrueAsync(() => Task.FromResult(appended.Contains("allowed")));
+        Assert.DoesNotContain(appended, id => id.StartsWith("forged", StringComparison.Ordinal));
+    }
+}
