@@ -9,6 +9,9 @@ namespace Ha.Actors.Replication;
 /// not retried: the node stops voting until the file has been reopened and verified.</summary>
 public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
 {
+    /// <summary>How many discarded entries are kept. They serve only to investigate the latest lost changes.</summary>
+    internal const int MaxOrphans = 1000;
+
     private const int SchemaVersion = 1;
     private const int Corrupt = 11;
     private const int NotADatabase = 26;
@@ -174,9 +177,12 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
             transaction,
             """
             INSERT INTO orphaned_ops(idx, epoch, request_id, principal, change)
-            SELECT idx, epoch, request_id, principal, change FROM log WHERE idx > $keep
+            SELECT idx, epoch, request_id, principal, change FROM log WHERE idx > $keep ORDER BY idx
             """,
             ("$keep", keepThrough));
+        Run(
+            transaction, "DELETE FROM orphaned_ops WHERE rowid <= (SELECT max(rowid) FROM orphaned_ops) - $limit",
+            ("$limit", MaxOrphans));
         Run(transaction, "DELETE FROM log WHERE idx > $keep", ("$keep", keepThrough));
         Run(transaction, "DELETE FROM snapshot WHERE idx > $keep", ("$keep", keepThrough));
         if (snapshot is not null)

@@ -149,6 +149,21 @@ public sealed class SqliteLogStoreTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_the_entries_that_were_discarded_last_are_kept()
+    {
+        await Fill(SqliteLogStore.MaxOrphans + 2, LogMeta.Empty);
+        using (var store = new SqliteLogStore(Path))
+        {
+            await store.Open(default);
+            await store.Adopt(2, null, [], LogMeta.Empty, default);
+            await store.Adopt(0, null, [], LogMeta.Empty, default);
+        }
+
+        Assert.Equal((long)SqliteLogStore.MaxOrphans, Execute("SELECT count(*) FROM orphaned_ops"));
+        Assert.Equal(0L, Execute("SELECT count(*) FROM orphaned_ops WHERE idx IN (3, 4)"));
+    }
+
+    [Fact]
     public async Task A_snapshot_takes_the_place_of_entries()
     {
         await Fill(5, LogMeta.Empty);
