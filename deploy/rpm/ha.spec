@@ -4,7 +4,8 @@ Version: %{version}
 Release: 1
 Summary: High-availability cluster manager
 License: Apache-2.0
-Requires: glibc >= %{glibc}, openssl-libs, shadow-utils
+Requires: glibc >= %{glibc}, openssl-libs, shadow-utils, findutils
+Requires(pre): coreutils
 Recommends: resource-agents, fence-agents-all, nftables
 Suggests: corosync
 AutoReqProv: no
@@ -21,6 +22,10 @@ cp -a %{tree}/. %{buildroot}/
 %defattr(-,root,root,-)
 /usr/bin/ha
 /usr/lib/ha
+%dir /usr/libexec/ha
+/usr/libexec/ha/base
+/usr/libexec/ha/versions
+%verify(not link mtime) /usr/libexec/ha/current
 /usr/lib/firewalld/services/ha.xml
 /usr/lib/systemd/system/*
 /usr/lib/systemd/system-generators/ha-engine
@@ -34,7 +39,10 @@ cp -a %{tree}/. %{buildroot}/
 %doc /usr/share/doc/ha
 %dir /etc/ha
 
+%pre -f %{preinst}
+
 %post
+/usr/libexec/ha/versions activate
 getent group haclient > /dev/null || groupadd --system haclient
 # Earlier releases created these files for root only. They hold no secret, and members of haclient must read them.
 for file in /etc/ha/node.conf /etc/ha/nodes.conf; do
@@ -57,6 +65,9 @@ if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   systemctl disable -q --now ha ha-vrrp 2> /dev/null || systemctl stop ha ha-vrrp
 fi
 
+%postun
+if [ "$1" = 0 ]; then rm -rf /usr/libexec/ha; fi
+
 %posttrans
 # What runs on this host goes on while the program is exchanged.
 if [ -d /run/systemd/system ]; then
@@ -66,3 +77,4 @@ if [ -d /run/systemd/system ]; then
     if systemctl is-active -q $unit; then systemctl restart $unit || echo "Run 'journalctl -u $unit' to see why $unit did not start." >&2; fi
   done
 fi
+/usr/libexec/ha/versions prune

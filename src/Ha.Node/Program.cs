@@ -3,7 +3,6 @@ using Ha.Node;
 using Ha.Node.Commands;
 using Ha.Node.Events;
 
-CompositeImage.LoadAssemblies();
 return AgentTools.InvokedToolName() is { } tool
     ? await AgentTools.Run(tool, args, () => BuiltInAgents.Catalog, Console.Out, Console.Error)
     : args is [HistoryProcess.Verb, .. var childArgs]

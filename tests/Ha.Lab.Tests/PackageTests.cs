@@ -18,6 +18,13 @@ public sealed class PackageTests
         Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
     }
 
+    [Fact]
+    public void Upgrades_and_downgrades_keep_only_the_files_of_running_processes()
+    {
+        var (code, output) = Lab.Script("upgrades");
+        Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
+    }
+
     private static void Judge(string release)
     {
         var (code, output) = Lab.Packages(release);
