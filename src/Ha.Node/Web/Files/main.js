@@ -1,7 +1,7 @@
 // Begins: signs in, chooses the screen that the address names, and keeps the cluster's state new.
 
 import { fill, h, icon } from './dom.js';
-import { ask, complain, greet, guest, heardAt, live, Refusal } from './node.js';
+import { ask, complain, greet, guest, heardAt, live, Refusal, status } from './node.js';
 import { clock, sentence } from './words.js';
 
 // The other screens are fetched when somebody goes there.
@@ -78,14 +78,23 @@ async function begin() {
   live();
 }
 
+// Links to the nodes that were running at the last status. The daemon gives a witness no URL.
+function otherNodes() {
+  const links = (status?.nodes ?? [])
+    .filter(node => node.webUrl && node.name !== status.node && ['online', 'drained', 'maintenance'].includes(node.state))
+    .map(node => h('a', { href: node.webUrl + location.hash, 'data-key': `web ${node.name}` }, node.name));
+  return links.flatMap((link, index) => [index === 0 ? ' Continue on another node: ' : ', ', link]);
+}
+
 function tell(text) {
   const since = heardAt > 0 ? ` The status below is from ${clock(heardAt)} and may be out of date.` : '';
   news.classList.toggle('shown', text !== '');
   main.classList.toggle('stale', text !== '');
-  fill(news, text !== '' && [icon('alert'), `${sentence(text, false)}${since}`]);
+  fill(news, text !== '' && [icon('alert'), `${sentence(text, false)}${since}`, ...otherNodes()]);
 }
 
 function askForToken({ detail }) {
+  tell('');
   document.body.classList.remove('in');
   const token = h('input', {
     type: 'password', name: 'password', id: 'token', autocomplete: 'current-password', required: true, spellcheck: 'false',

@@ -2,6 +2,7 @@
 
 const shortest = 300;
 const longest = 5000;
+const probeIntervalMs = 5000;
 
 const listeners = new Set();
 const troubles = new Set();
@@ -68,14 +69,27 @@ const shown = () => new Promise(resolve => {
 
 const pause = length => new Promise(resolve => setTimeout(resolve, length));
 
+// A host that loses power closes no connection, so a long poll alone would wait for minutes.
+async function poll(path) {
+  const end = new AbortController();
+  const probes = setInterval(() => ask('/v1/access', { signal: AbortSignal.timeout(probeIntervalMs) })
+    .catch(error => error instanceof Refusal || end.abort()), probeIntervalMs);
+  try {
+    return await ask(path, { signal: end.signal });
+  } finally {
+    clearInterval(probes);
+  }
+}
+
 /** Keeps the status new, for as long as the reader is signed in. A page that nobody sees asks for nothing. */
 export async function live() {
   let wait = shortest;
   while (guest) {
     await shown();
     try {
-      const token = status ? `?after=${encodeURIComponent(status.token)}` : '';
-      const next = await ask(`/v1/status${token}`);
+      // After a failure, an immediate answer shows that the node is back.
+      const token = status && wait === shortest ? `?after=${encodeURIComponent(status.token)}` : '';
+      const next = await poll(`/v1/status${token}`);
       const isNew = next.token !== status?.token || heardAt === 0;
       [status, heardAt, wait] = [next, Date.now(), shortest];
       troubles.forEach(tell => tell(''));
@@ -83,7 +97,7 @@ export async function live() {
         listeners.forEach(tell => tell(status));
       }
     } catch (error) {
-      if (error.code === 401) {
+      if (!guest) {
         return;
       }
       troubles.forEach(tell => tell(error instanceof Refusal ? error.message : 'The ha daemon is not responding'));
