@@ -180,10 +180,10 @@ public sealed class DoorTests : IAsyncLifetime
         Assert.StartsWith("ana                     operator  until ", list, StringComparison.Ordinal);
         var (code, _, error) = await _cluster.Run("token", "add", "ana", "--state", _cluster.Folder);
         Assert.Equal((ExitCode.Refused, "ha: ana already has a sign-in token. To replace it, run 'ha token remove ana' first.\n"), (code, error));
-        var tokens = WebTokenStore.Of(_cluster.Folder);
+        var tokens = WebTokenStore.Of(_cluster.Folder).Read();
         var now = TimeProvider.System.GetUtcNow();
-        Assert.NotNull(tokens.Find(token, now.AddDays(89)));
-        Assert.Null(tokens.Find(token, now.AddDays(91)));
+        Assert.Single(tokens.Matching(WebTokenStore.HashOf(token), now.AddDays(89)));
+        Assert.Empty(tokens.Matching(WebTokenStore.HashOf(token), now.AddDays(91)));
     }
 
     private static async Task<int> Act(HttpClient client, params string[] words) => (int)(await client.PostAsync(

@@ -169,6 +169,36 @@ public sealed class IncidentTests(Browser browser)
         await Expect(since).Not.ToHaveTextAsync((await since.TextContentAsync())!);
     }
 
+    [Fact, Requires(Need.Chromium)]
+    public async Task A_page_whose_node_is_silent_links_to_another_and_later_shows_a_plain_sign_in_form()
+    {
+        await using var cluster = await PaperCluster.Start(Configuration);
+        foreach (var name in cluster.View.LinkMembers.Take(2))
+        {
+            cluster.Commit(new CibChange.SetAttribute(name, "#web-url", $"https://{name}.invalid/", false, ""), name);
+        }
+
+        await using var server = await ServedPage.Of(cluster, Ha.Node.Api.AccessLog.None);
+        var (_, token, _) = await cluster.Run("token", "add", "ana", "--state", cluster.Folder);
+        var page = await browser.Open();
+        await page.GotoAsync(server.Address);
+        await page.GetByLabel("Token").FillAsync(token.Trim());
+        await page.Keyboard.PressAsync("Enter");
+        await Expect(page.Locator("#verdict")).ToBeVisibleAsync();
+
+        // Requests get no answer, as after a loss of power.
+        var isSilent = true;
+        await page.RouteAsync("**/v1/**", route => isSilent ? Task.CompletedTask : route.ContinueAsync());
+        await Expect(page.Locator("#news a")).ToHaveAttributeAsync(
+            "href", $"https://{cluster.View.LinkMembers[1]}.invalid/", new() { Timeout = 60_000 });
+
+        await page.Context.ClearCookiesAsync();
+        isSilent = false;
+        await Expect(page.GetByLabel("Token")).ToBeVisibleAsync(new() { Timeout = 60_000 });
+        await Expect(page.Locator("#news")).ToBeHiddenAsync();
+        await page.Context.CloseAsync();
+    }
+
     private static void Apply(PaperCluster cluster, string address)
     {
         var text = Configuration.Replace("192.0.2.10", address, StringComparison.Ordinal);

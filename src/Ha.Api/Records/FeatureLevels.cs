@@ -33,6 +33,9 @@ internal static class FeatureLevels
     /// <summary>The first level with compact log entries for probes.</summary>
     public const int ProbeBatches = 3;
 
+    /// <summary>The first level at which a daemon follows the cluster's web UI tokens.</summary>
+    public const int WebTokens = 3;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 

@@ -95,6 +95,9 @@ internal sealed record NodeReply
     /// <summary>The node's longest silence in the last 24 hours that ended in time, as the responding daemon saw it.
     /// Null if there was none, and with corosync.</summary>
     public long? LongestSilenceMs { get; init; }
+
+    /// <summary>The URL of the node's web UI. Null if it serves none on the network, and for a witness.</summary>
+    public string? WebUrl { get; init; }
 }
 
 /// <summary>A resource in <c>ha status</c>, with its group members or clone instances.</summary>

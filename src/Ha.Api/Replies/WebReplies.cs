@@ -77,4 +77,7 @@ internal sealed record TokenReply
 
     /// <summary>The secret token value, returned only when the token is created.</summary>
     public string? Token { get; init; }
+
+    /// <summary>Why the change does not hold on every node yet; omitted if it does.</summary>
+    public string? Warning { get; init; }
 }

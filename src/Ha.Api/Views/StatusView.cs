@@ -30,7 +30,8 @@ internal static class StatusView
             .Select(resource => WithFailover(ResourceOf(resource, plan, view, local, now), input)).ToList();
         var conditions = Conditions.Of(input);
         var nodes = NodesOf(view, plan, coordinator, local)
-            .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view));
+            .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view))
+            .ConvertAll(node => node with { WebUrl = WebRecords.UrlOf(cib, node.Name) });
         return new StatusReply
         {
             Cluster = cib.Configuration.ClusterName,

@@ -42,6 +42,9 @@ internal sealed class ApiRoutes
     /// <summary>The attributes that agents have set without quorum.</summary>
     public PendingAttributes Pending { get; }
 
+    /// <summary>The latest committed state.</summary>
+    public ReplicaView View => _node.View;
+
     /// <summary>The valid paths, listed in the response to an unknown path.</summary>
     public static IReadOnlyList<string> Paths { get; } =
     [

@@ -71,7 +71,7 @@ internal static class LeaveCommand
         Invocation call, NodeSettings settings, CancellationToken cancel)
     {
         var (answer, error) = await new ProcedureClient(call, cancel).Send(RequestOf(settings) with { DryRun = true });
-        var files = $"Its cluster key, nodes.conf, CIB, history and shared secrets will be moved to the backup directory {settings.StateDirectory}/left-TIMESTAMP.";
+        var files = $"Its cluster key, nodes.conf, CIB, history, web UI tokens and shared secrets will be moved to the backup directory {settings.StateDirectory}/left-TIMESTAMP.";
         var alone = $"{settings.Name} will leave the cluster permanently. {files}";
         return error?.Code switch
         {

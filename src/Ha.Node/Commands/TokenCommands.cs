@@ -8,13 +8,13 @@ using Ha.Node.Web;
 
 namespace Ha.Node.Commands;
 
-/// <summary>The <c>ha token</c> commands, which manage the sign-in tokens for this host's web UI.</summary>
+/// <summary>The <c>ha token</c> commands, which manage the sign-in tokens for the web UI.</summary>
 internal static class TokenCommands
 {
     private static readonly TimeSpan s_defaultLifetime = TimeSpan.FromDays(90);
     private static readonly TimeSpan s_maxLifetime = TimeSpan.FromDays(3660);
 
-    public static void AddTo(RootCommand root) => root.Add(new Command("token", "Manage the sign-in tokens for this node's web UI")
+    public static void AddTo(RootCommand root) => root.Add(new Command("token", "Manage the sign-in tokens for the web UI")
     {
         AdminRelay.Wrap(Add()), AdminRelay.Wrap(List()), AdminRelay.Wrap(Remove()),
     });
@@ -38,10 +38,10 @@ internal static class TokenCommands
         };
         role.AcceptOnlyFromAmong("viewer", "operator", "admin");
         var length = Arguments.DurationOption("--for", "Set how long the token is valid, up to ten years (default 90d)", Arguments.MaxDays);
-        var same = new Option<bool>("--same") { Description = "Read an existing sign-in token from standard input instead of creating one, so that the same token works in the web UI of several nodes" };
+        var same = new Option<bool>("--same") { Description = "Read an existing sign-in token from standard input instead of creating one" };
         var dryRun = Arguments.DryRun();
         var command = new Command("add", "Create a sign-in token for the web UI and print it. It cannot be shown again") { name, role, length, same, state, dryRun };
-        command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
+        command.SetAction((parsed, cancel) => WithTokens(parsed, state, cancel, async (call, session) =>
         {
             var (whose, span) =
                 (parsed.GetRequiredValue(name), Arguments.Duration(parsed.GetValue(length)) ?? s_defaultLifetime);
@@ -52,14 +52,18 @@ internal static class TokenCommands
 
             var token = parsed.GetValue(same) ? WebTokenStore.Normalize(SecretCommands.ReadSecret(call) ?? "") : WebTokenStore.Generate();
             var wanted = Enum.Parse<AccessRole>(parsed.GetValue(role)!, ignoreCase: true);
-            if (file.All().FirstOrDefault(one => one.Name == whose) is { } existing)
+            var hash = token is null ? null : WebTokenStore.HashOf(token);
+
+            // A token from another node is no obstacle, because scripts for older releases add one on each node.
+            var own = session.Known.Tokens.Where(one => one.Name == whose && !one.IsCopy).ToList();
+            if (own.Count > 0)
             {
-                return token is not null && existing.Hash == WebTokenStore.HashOf(token) && existing.Role == wanted
-                    ? Unchanged(call, existing, $"The web UI sign-in token that you supplied is already stored for {whose} on this node.")
+                return own.Find(one => one.Hash == hash && one.Role == wanted) is { } existing
+                    ? Unchanged(call, ReplyOf(existing), $"The web UI sign-in token that you supplied is already stored for {whose} on this node.")
                     : call.Fail(ExitCode.Refused, $"{whose} already has a sign-in token. To replace it, run 'ha token remove {whose}' first.");
             }
 
-            if (file.All().Count >= WebTokenStore.MaxTokens)
+            if (session.Known.Tokens.Count >= WebTokenStore.MaxTokens)
             {
                 return call.Fail(ExitCode.Refused, $"There are already {WebTokenStore.MaxTokens} sign-in tokens, which is the limit. Remove some with 'ha token remove'.");
             }
@@ -74,49 +78,54 @@ internal static class TokenCommands
 
             var made = new WebToken(whose, wanted, WebTokenStore.HashOf(token), TimeProvider.System.GetUtcNow() + span);
             return parsed.GetValue(dryRun)
-                ? Unchanged(call, made, $"Would create a web UI sign-in token for {whose}.")
-                : SaveToken(call, file, token, made);
+                ? Unchanged(call, ReplyOf(made), $"Would create a web UI sign-in token for {whose}.")
+                : await SaveToken(call, session, token, made);
         }));
         return command;
     }
 
-    private static int Unchanged(Invocation call, WebToken token, string text)
+    private static int Unchanged(Invocation call, TokenReply reply, string text)
     {
-        call.Print(ReplyOf(token) with { Changed = false }, ReplyJson.Default.TokenReply, _ => $"{text} Nothing was changed.\n");
+        call.Print(reply with { Changed = false }, ReplyJson.Default.TokenReply, _ => $"{text} Nothing was changed.\n");
         return ExitCode.Ok;
     }
 
-    private static int SaveToken(Invocation call, WebTokenStore file, string token, WebToken made)
+    private static async Task<int> SaveToken(Invocation call, TokenSession session, string token, WebToken made)
     {
-        if (file.Write(file.All().Append(made)) is { Length: > 0 } error)
-        {
-            return call.Fail(ExitCode.Failed, $"Cannot save the sign-in token: {error}");
-        }
-
-        call.Print(ReplyOf(made) with { Token = token, Changed = true }, ReplyJson.Default.TokenReply, reply => reply.Token + "\n");
-        if (!call.Json)
-        {
-            call.Note($"Saved a sign-in token for this node's web UI. The token is printed only this once, and expires on {made.Until:yyyy-MM-dd}. "
-                + $"With this token, {made.Name} has the role {AccessRoles.Name(made.Role)}. "
-                + $"To make the token valid on another node, run 'ha token add {made.Name} --role {AccessRoles.Name(made.Role)} --same' there, with the token on standard input.");
-        }
-
+        var hasOthers = session.Known.Tokens.Any(
+            one => one.Name == made.Name && (one.Hash != made.Hash || one.Role != made.Role));
+        var warning = await session.Save(session.Known.Add(made, TimeProvider.System.GetUtcNow()), made.Name);
+        call.Print(
+            ReplyOf(made) with { Token = token, Changed = true, Warning = warning }, ReplyJson.Default.TokenReply,
+            reply => reply.Token + "\n");
+        Note(call, $"Saved a sign-in token for the web UI. The token is printed only this once, and expires on {made.Until:yyyy-MM-dd}. "
+            + $"With this token, {made.Name} has the role {AccessRoles.Name(made.Role)}. {warning ?? "It is valid on every node except witnesses."}");
+        Note(call, hasOthers ? $"The tokens and roles that {made.Name} was given on other nodes are unchanged. Run 'ha token list' to see them." : null);
         return ExitCode.Ok;
+    }
+
+    private static void Note(Invocation call, string? text)
+    {
+        if (text is not null && !call.Json)
+        {
+            call.Note(text);
+        }
     }
 
     private static Command List()
     {
         var state = State();
         var command = new Command("list", "List the web UI's sign-in tokens with their roles and expiry times") { state };
-        command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
+        command.SetAction((parsed, cancel) => WithTokens(parsed, state, cancel, (call, session) =>
         {
-            var now = TimeProvider.System.GetUtcNow();
+            var (now, tokens) = (TimeProvider.System.GetUtcNow(), session.Known.Tokens);
             call.Print(
-                new TokensReply { Tokens = [.. file.All().Select(ReplyOf)] }, ReplyJson.Default.TokensReply,
-                _ => string.Concat(file.All().Select(token => string.Create(
+                new TokensReply { Tokens = [.. tokens.Select(ReplyOf)] }, ReplyJson.Default.TokensReply,
+                _ => string.Concat(tokens.Select(token => string.Create(
                     CultureInfo.InvariantCulture,
                     $"{token.Name,-22}  {AccessRoles.Name(token.Role),-9} {(token.Until > now ? "until" : "expired")} {token.Until:yyyy-MM-dd HH:mm}\n"))));
-            return ExitCode.Ok;
+            Note(call, session.WhyLocal);
+            return Task.FromResult(ExitCode.Ok);
         }));
         return command;
     }
@@ -125,29 +134,38 @@ internal static class TokenCommands
     {
         var (name, state) = (Name("The user's name"), State());
         var dryRun = Arguments.DryRun();
-        var command = new Command("remove", "Revoke a web UI sign-in token and end the sessions that use it") { name, state, dryRun };
-        command.SetAction(parsed => WithTokenFile(parsed, state, (call, file) =>
-        {
-            var whose = parsed.GetRequiredValue(name);
-            if (file.All().FirstOrDefault(token => token.Name == whose) is not { } found)
-            {
-                return call.Fail(ExitCode.NoSuchObject, $"{whose} has no web UI sign-in token on this node. Run 'ha token list' to see the tokens.");
-            }
-
-            if (parsed.GetValue(dryRun))
-            {
-                return Unchanged(call, found, $"Would revoke the web UI sign-in token of {whose}.");
-            }
-
-            if (file.Write(file.All().Where(token => token != found)) is { Length: > 0 } error)
-            {
-                return call.Fail(ExitCode.Failed, $"Cannot remove the sign-in token: {error}");
-            }
-
-            call.Print(ReplyOf(found) with { Changed = true }, ReplyJson.Default.TokenReply, _ => "");
-            return ExitCode.Ok;
-        }));
+        var command = new Command("remove", "Revoke a user's web UI sign-in tokens on all nodes, and end their sessions") { name, state, dryRun };
+        command.SetAction((parsed, cancel) => WithTokens(parsed, state, cancel, (call, session) =>
+            Revoke(call, session, parsed.GetRequiredValue(name), parsed.GetValue(dryRun))));
         return command;
+    }
+
+    private static async Task<int> Revoke(Invocation call, TokenSession session, string whose, bool isDryRun)
+    {
+        var revoked = session.Known.Revoke(whose, TimeProvider.System.GetUtcNow());
+        var found = session.Known.Tokens.FirstOrDefault(token => token.Name == whose);
+        var earlier = session.Known.Revocations.FirstOrDefault(one => one.Name == whose);
+        if (found is null && earlier is null)
+        {
+            var more = session.WhyLocal is null && session.Exceptions is not null && !isDryRun
+                ? $"Another node may have one that it has not shared, so the revocation was recorded anyway. {await session.Save(revoked, whose)}"
+                : session.WhyLocal;
+            return call.Fail(ExitCode.NoSuchObject, $"{whose} has no known web UI sign-in token. Run 'ha token list' to see the tokens. {more}".TrimEnd());
+        }
+
+        // Repeating a revocation succeeds, because scripts for older releases run this command on each node.
+        var reply = ReplyOf(
+            found ?? new WebToken(whose, AccessRole.None, "", DateTimeOffset.FromUnixTimeMilliseconds(earlier!.AtMs)));
+        var already = found is null ? $"The web UI sign-in tokens of {whose} are already revoked." : null;
+        if (isDryRun)
+        {
+            return Unchanged(call, reply, already ?? $"Would revoke the web UI sign-in token of {whose}.");
+        }
+
+        var warning = await session.Save(revoked, whose);
+        call.Print(reply with { Changed = found is not null, Warning = warning }, ReplyJson.Default.TokenReply, _ => "");
+        Note(call, $"{already ?? $"Revoked all web UI sign-in tokens of {whose}."} {warning ?? "This applies to every node."}");
+        return ExitCode.Ok;
     }
 
     private static TokenReply ReplyOf(WebToken token) => new()
@@ -157,8 +175,9 @@ internal static class TokenCommands
         Until = token.Until.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
     };
 
-    private static int WithTokenFile(
-        ParseResult parsed, Option<string> state, Func<Invocation, WebTokenStore, int> work)
+    private static async Task<int> WithTokens(
+        ParseResult parsed, Option<string> state, CancellationToken cancel,
+        Func<Invocation, TokenSession, Task<int>> work)
     {
         var call = CommandRoot.InvocationOf(parsed);
         var directory = parsed.GetValue(state);
@@ -175,16 +194,15 @@ internal static class TokenCommands
 
         try
         {
-            if (!parsed.Tokens.Any(token => token.Value == "--dry-run"))
-            {
-                Directory.CreateDirectory(directory);
-            }
-
-            return work(call, WebTokenStore.Of(directory));
+            var session = new TokenSession(
+                call, WebTokenStore.Of(directory), parsed.GetValue(state) is null || call.IsSocketGiven,
+                (parsed.InvocationConfiguration as RelayedInvocation)?.Principal, cancel);
+            await session.Refresh();
+            return await work(call, session);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return call.Fail(ExitCode.Failed, $"Cannot read this node's sign-in tokens: {e.Message}");
+            return call.Fail(ExitCode.Failed, $"Cannot read or save this node's sign-in tokens: {e.Message}");
         }
     }
 }

@@ -4,6 +4,7 @@ using Ha.Api;
 using Ha.Api.Alerts;
 using Ha.Api.Health;
 using Ha.Api.Procedures;
+using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Databases;
 using Ha.Hocon;
@@ -250,6 +251,11 @@ internal sealed class EventLog
         {
             return TextOf(principal, Procedure.Parse(set.Seen), next) is not { } text ? []
                 : [New("config", text + ReasonSuffix(set.Reason)) with { Code = $"procedure-{next.State}", Node = next.Node, Resource = next.Resource }];
+        }
+
+        if (WebRecords.HoldsTokens(set.Name) && set.Reason.Length > 0)
+        {
+            return [New("config", $"{principal} {set.Reason}")];
         }
 
         // Only an administrator's repair has a reason.

@@ -114,6 +114,7 @@ internal sealed partial class NodeHost
         View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)))
         ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool)
         ?? NodeBuild.Pending(View, NodeConditions.CertificateAttribute, _certificateProblem)
+        ?? NodeBuild.Pending(View, WebRecords.UrlAttribute, _webUrl)
         ?? NodeBuild.Pending(
             View, NodeConditions.TakeoverAttribute, _isTakenOver && View.Cib.Revision == 0 ? "true" : null);
 

@@ -203,6 +203,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         StartReportingConditions();
         _ = WatchForPacemaker();
         _ = Task.Run(WatchCertificate, CancellationToken.None);
+        _ = Task.Run(ShareWebAccess, CancellationToken.None);
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         await StartupWaits.Loaded(this, _initialView, End);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);

@@ -6,9 +6,9 @@ namespace Ha.Node.Hosts;
 /// <summary>The files that make this host a member of a cluster.</summary>
 internal static class ClusterState
 {
-    // Tokens of the web UI, its certificate and the node's own secrets belong to the host, and stay.
+    // The web UI's certificate and the node's own secrets stay. Its tokens would spread to the next cluster.
     private static readonly string[] s_prefixes =
-        ["log.db", "history.", "invitations", "local-events.json", "state-times.json", SharedSecretFile.FileName];
+        ["log.db", "history.", "invitations", "local-events.json", "state-times.json", "page-tokens.", "page-revocations.", SharedSecretFile.FileName];
 
     /// <summary>Deletes the record of what runs on this host, so that another cluster does not stop it.</summary>
     public static void ForgetResources(NodeSettings settings)

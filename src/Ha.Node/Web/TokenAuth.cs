@@ -1,13 +1,16 @@
+using Ha.Actors.Replication;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Web;
 
-/// <summary>Authenticates web UI users with this host's access tokens. A session ends when its token expires or is
-/// removed.</summary>
+/// <summary>Authenticates web UI users with the tokens of this node and of the cluster. A session ends when its
+/// token expires or is revoked.</summary>
 /// <param name="tokens">The token store.</param>
 /// <param name="time">The clock.</param>
 /// <param name="warn">Called if the token file cannot be read.</param>
-internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<string> warn) : IWebAuthenticator
+/// <param name="view">Returns the committed state.</param>
+internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<string> warn, Func<ReplicaView> view)
+    : IWebAuthenticator
 {
     /// <inheritdoc/>
     // Browsers accept a cookie with the __Host- prefix only over TLS, and bind it to this exact host.
@@ -22,24 +25,25 @@ internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<
 
     /// <inheritdoc/>
     public WebUser? Authenticate(string credential) =>
-        TryFind(() => tokens.Find(credential, time.GetUtcNow())) is { } token
-        ? new WebUser($"token {token.Name}", token.Role, token.Hash)
-        : null;
+        WebTokenStore.Normalize(credential) is { } token ? UsersOf(WebTokenStore.HashOf(token)).FirstOrDefault() : null;
 
     /// <inheritdoc/>
-    public bool IsStillAuthorized(WebUser user) =>
-        TryFind(() => tokens.FindByHash(user.TokenHash, time.GetUtcNow())) is { } token && token.Role == user.Role;
+    public bool IsStillAuthorized(WebUser user) => UsersOf(user.TokenHash).Contains(user);
 
-    private WebToken? TryFind(Func<WebToken?> find)
+    private IEnumerable<WebUser> UsersOf(string hash)
     {
         try
         {
-            return find();
+            // Older releases let one token have another name or role on each node, so this node's own entry is first.
+            var state = view();
+            return WebTokenRecords.ForNode(tokens.Read(), state.Cib.Configuration, state.Self)
+                .Matching(hash, time.GetUtcNow()).OrderBy(token => token.IsCopy).ThenBy(token => token.Role)
+                .Select(token => new WebUser($"token {token.Name}", token.Role, token.Hash));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             warn($"Sign-in to the web UI is disabled because the sign-in tokens cannot be read: {e.Message}");
-            return null;
+            return [];
         }
     }
 }

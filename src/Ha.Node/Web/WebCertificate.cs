@@ -89,6 +89,21 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
         ? string.Join(':', Current().TargetCertificate.GetCertHash(HashAlgorithmName.SHA256).Select(part => part.ToString("X2")))
         : null;
 
+    /// <summary>Returns the DNS names in the configured certificate; none if it is missing or unreadable.</summary>
+    public IReadOnlyList<string> ConfiguredNames()
+    {
+        try
+        {
+            return settings.Page.Certificate is null ? [] : Current().TargetCertificate.Extensions
+                .OfType<X509SubjectAlternativeNameExtension>().SelectMany(names => names.EnumerateDnsNames()).ToList();
+        }
+        catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException
+            or ArgumentException)
+        {
+            return [];
+        }
+    }
+
     private string CreateSelfSigned()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -14,6 +14,7 @@ internal sealed class WebUiServer : IAsyncDisposable
 
     private readonly CancellationTokenSource _end = new();
     private readonly Task _work;
+    private volatile bool _isListening;
 
     /// <summary>Starts the server in the background. If the address or the certificate is unavailable, it retries until
     /// they are available.</summary>
@@ -25,6 +26,9 @@ internal sealed class WebUiServer : IAsyncDisposable
     public WebUiServer(
         NodeSettings settings, ApiRoutes routes, AccessLog access, TimeProvider time, Action<bool, string> log) =>
         _work = Task.Run(() => Serve(settings, routes, access, time, log));
+
+    /// <summary>True once the server accepts connections.</summary>
+    public bool IsListening => _isListening;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -44,7 +48,8 @@ internal sealed class WebUiServer : IAsyncDisposable
             {
                 var certificate = new WebCertificate(settings, time);
                 var tokenAuth = new TokenAuth(
-                    WebTokenStore.Of(settings.StateDirectory), time, text => access.LogDenial("page", text));
+                    WebTokenStore.Of(settings.StateDirectory), time, text => access.LogDenial("page", text),
+                    () => routes.View);
                 await using var app = Build(
                     settings, routes, new WebAuthMiddleware(tokenAuth, time, access), certificate);
                 try
@@ -52,6 +57,7 @@ internal sealed class WebUiServer : IAsyncDisposable
                     certificate.Prepare();
                     var fingerprint = certificate.Fingerprint();
                     await app.StartAsync(_end.Token);
+                    _isListening = true;
                     log(false, $"The web UI is listening on https://{settings.Page.Listen}. Its certificate's fingerprint is {fingerprint}");
                     await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
                 }

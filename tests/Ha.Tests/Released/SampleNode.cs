@@ -79,7 +79,7 @@ internal sealed class SampleNode : INodeGateway, IDisposable
     public WebAuthMiddleware WebAuth()
     {
         var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider(RecordedAt);
-        var tokens = new TokenAuth(WebTokenStore.Of(Settings.StateDirectory), time, Assert.Fail);
+        var tokens = new TokenAuth(WebTokenStore.Of(Settings.StateDirectory), time, Assert.Fail, () => View);
         return new WebAuthMiddleware(tokens, TimeProvider.System, AccessLog.None);
     }
 

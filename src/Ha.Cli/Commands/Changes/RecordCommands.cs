@@ -82,6 +82,11 @@ internal static class RecordCommands
             return (ExitCode.Refused, $"{option} follows the cluster's members, and cannot be changed in this way. Use 'ha node add' and 'ha node remove'.");
         }
 
+        if (WebRecords.HoldsTokens(option))
+        {
+            return (ExitCode.Refused, $"Nothing was changed, because the nodes would restore {option} from their files. Use 'ha token add' and 'ha token remove'.");
+        }
+
         if (text is not null && !kind.IsReadable(text))
         {
             return (ExitCode.BadData, $"Nothing was changed, because {kind.Owner} could not read this value. 'ha events --json' has the earlier values of a database's records.");

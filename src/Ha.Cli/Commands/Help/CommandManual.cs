@@ -336,8 +336,8 @@ internal static class CommandManual
             ("Test /etc/ha/cluster.conf against simulated failures, without affecting the real cluster", "ha rehearse"),
             ("Simulate 200 failure scenarios and write an HTML report with charts", "ha rehearse cluster.conf --runs 200 --html report.html")),
         new("token", Other, """
-            Manages the tokens with which users sign in to this host's web UI. Each token has a role: viewer, operator
-            or admin.
+            Manages the tokens with which users sign in to the web UI. Each token has a role: viewer, operator or
+            admin. Tokens and their revocation apply to the whole cluster.
             """,
             ("Create a web UI sign-in token named ana, with the operator role, that is valid for 90 days", "ha token add ana --role operator --for 90d"),
             ("Revoke the token named ana", "ha token remove ana")),
