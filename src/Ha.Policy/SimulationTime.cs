@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy.Rules;
 
 namespace Ha.Policy;
@@ -27,13 +28,15 @@ public static class SimulationTime
         {
             // The offset depends on the time itself, because of daylight saving time.
             return Parse(at, clock) is { } rough
-                ? IsoTime.Parse(at, clock, ClusterTimeZone.OffsetAt(cib, rough))?.EpochSeconds : null;
+                ? IsoTime.Parse(at, clock, ClusterTimeZone.OffsetAt(cib, rough))?.EpochSeconds
+                    - ClockCorrection.Of(cib.Configuration)
+                : null;
         }
 
         if (!long.TryParse(cib.ImportedAttributes.GetValueOrDefault("execution-date"), CultureInfo.InvariantCulture,
             out var recorded))
         {
-            return clock;
+            return ClockCorrection.ToCluster(cib, clock);
         }
 
         remark = string.Create(CultureInfo.InvariantCulture,

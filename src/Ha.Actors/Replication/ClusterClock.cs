@@ -1,9 +1,11 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Replication;
 
 /// <summary>The cluster-wide clock. The first entry of each epoch carries the time over from the previous epoch. A
 /// host's wall clock is read only when no member has the cluster time, as after a full cluster restart.</summary>
+/// <remarks>A wrong clock is not set, but gets a <see cref="ClockCorrection"/>.</remarks>
 internal static class ClusterClock
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
@@ -31,9 +33,10 @@ internal static class ClusterClock
             return (long)(clock + step.Now).TotalSeconds;
         }
 
-        var nodes = CommitMachine.CibWithUncommitted(state).Status.Nodes;
+        var cib = CommitMachine.CibWithUncommitted(state);
+        var nodes = cib.Status.Nodes;
         return Math.Max(
-            step.Config.WallSeconds(step.Now),
+            ClockCorrection.ToCluster(cib, step.Config.WallSeconds(step.Now)),
             nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());
     }
 }

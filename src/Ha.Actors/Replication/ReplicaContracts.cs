@@ -1,5 +1,6 @@
 using Ha.Actors.Messaging;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Replication;
 
@@ -49,7 +50,8 @@ public sealed record ReplicaView(
     /// <param name="now">The node's monotonic clock.</param>
     /// <param name="wallClock">The host's wall clock.</param>
     public long Seconds(TimeSpan now, DateTimeOffset wallClock) =>
-        Clock is { } clock ? (long)(clock + now).TotalSeconds : wallClock.ToUnixTimeSeconds();
+        Clock is { } clock ? (long)(clock + now).TotalSeconds
+            : ClockCorrection.ToCluster(Cib, wallClock.ToUnixTimeSeconds());
 
     /// <summary>The names of the hosts that the engine can reach, including hosts on which the daemon is not
     /// responding.</summary>

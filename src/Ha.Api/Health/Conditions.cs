@@ -37,7 +37,7 @@ internal static class Conditions
     [
         FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, BalancerConditions.Of,
-        ServiceConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
+        ServiceConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of, ClockConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>
@@ -63,7 +63,8 @@ internal static class Conditions
     /// <summary>Returns the conditions with the times and acknowledgments that the CIB has for them.</summary>
     public static List<ConditionReply> Replies(IEnumerable<Condition> conditions, Configuration configuration)
     {
-        var since = ConditionRecord.AllOf(configuration).ToLookup(one => one.Key, one => one.Since);
+        var correction = ClockCorrection.Of(configuration);
+        var since = ConditionRecord.AllOf(configuration).ToLookup(one => one.Key, one => one.Since + correction);
         var acknowledged = Acknowledgment.AllOf(configuration).Select(one => one.Key).ToHashSet(StringComparer.Ordinal);
         return
         [

@@ -87,9 +87,9 @@ internal static class ProcedureRules
     public static IEnumerable<CibChange> Entries(HealthInput input, ProcedureStep step) => step.Next is { } next
         ? step.Changes.Append((next with { ChangedAt = input.Now }).Store(input.Cib.Configuration)) : step.Changes;
 
-    public static ProcedureReply ReplyOf(Procedure one) => new(
+    public static ProcedureReply ReplyOf(Cib cib, Procedure one) => new(
         one.Key, one.Id, one.State, one.Phase, TextOf(one), one.StartedBy,
-        one.ChangedAt == 0 ? null : ReplyTime.Of(DateTimeOffset.FromUnixTimeSeconds(one.ChangedAt)),
+        one.ChangedAt == 0 ? null : ReplyTime.Of(ClockCorrection.DateOf(cib, one.ChangedAt)),
         one.State switch
         {
             ProcedureStates.Done => ExitCode.Ok,

@@ -36,6 +36,9 @@ internal static class FeatureLevels
     /// <summary>The first level at which a daemon follows the cluster's web UI tokens.</summary>
     public const int WebTokens = 3;
 
+    /// <summary>The first level that applies a <see cref="ClockCorrection"/>.</summary>
+    public const int CorrectedClock = 3;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -65,6 +68,8 @@ internal static class FeatureLevels
             select primitive.Id)),
         new("'ha cluster stop'", 2, (_, before, after) =>
             ClusterStop.Running(after) is { State: ProcedureStates.Running } && ClusterStop.Running(before) is null),
+        new("correcting the cluster clock", CorrectedClock, (change, _, _) =>
+            change is CibChange.SetProperty { Name: ClockCorrection.Option, Value: not null }),
         new("checks of resources", Checks, Adds(configuration => CheckAttributes.Of(configuration).Keys)),
         new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
             .Where(one => one.Kind == RollingRestart.Kind.Name).Select(one => one.Id))),

@@ -47,6 +47,10 @@ internal static class RecordRegistry
         {
             IsReadable = text => FeatureLevels.Parse(text) is not null,
         },
+        Option(ClockCorrection.Option, "'ha cluster sync-clock'", Permanent) with
+        {
+            AffectsPlans = true, IsReadable = text => ClockCorrection.Parse(text) is not null,
+        },
         Option(PendingPowerOn.Prefix + "*", "fencing", "until the host is switched on") with
         {
             IsReadable = text => PendingPowerOn.Parse(text) is not null,
@@ -81,7 +85,7 @@ internal static class RecordRegistry
         .. Attributes("the scheduler", DampenedValues.Prefix + "*", "last-failure-*#streak*").Select(kind => kind with { IsWritable = true }),
         .. Attributes("the scheduler", ShutdownLocks.Attribute).Select(kind => kind with { Lifetime = "until the node returns" }),
         .. Attributes("a load balancer", "#director-*"),
-        .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute),
+        .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute, ClockConditions.Attribute),
         .. Attributes("a procedure", RestartRequests.NodePrefix + "*"),
         .. Attributes("a database agent", SwitchoverAnswer.Prefix + "*"),
         .. Attributes(

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Fencing;
 
 namespace Ha.Api.Views;
@@ -40,7 +41,7 @@ internal static class DetailsView
             Operations = primitive is null ? [] : [.. primitive.Operations.Select(OperationOf)],
             FailCounts =
             [
-                .. cib.Status.Nodes.SelectMany(FailCountsOn)
+                .. cib.Status.Nodes.SelectMany(state => FailCountsOn(cib, state))
                     .Where(count => ids.Contains(InstanceId.ResourceOf(count.Resource))),
             ],
         };
@@ -64,7 +65,7 @@ internal static class DetailsView
                 .. FencingDevices.Attempts(cib.Configuration, name)
                     .Select(devices => devices.Select(device => device.Id).ToList()),
             ],
-            FailCounts = state is null ? [] : [.. FailCountsOn(state)],
+            FailCounts = state is null ? [] : [.. FailCountsOn(cib, state)],
         };
     }
 
@@ -83,7 +84,7 @@ internal static class DetailsView
     ];
 
     // The attributes are named fail-count-RESOURCE#ACTION_INTERVAL and last-failure-RESOURCE#ACTION_INTERVAL.
-    private static IEnumerable<FailCountReply> FailCountsOn(NodeState state)
+    private static IEnumerable<FailCountReply> FailCountsOn(Cib cib, NodeState state)
     {
         var values = state.Attributes.SelectMany(set => set.Values).ToLookup(pair => pair.Name, pair => pair.Value);
         foreach (var count in values.Where(one => one.Key.StartsWith(FailCount, StringComparison.Ordinal)))
@@ -93,12 +94,12 @@ internal static class DetailsView
             var end = operation.LastIndexOf('_');
             yield return new FailCountReply(
                 resource, state.Name, end < 0 ? operation : operation[..end], count.First() ?? "",
-                TimeOf(values[LastFailure + key].FirstOrDefault()));
+                TimeOf(cib, values[LastFailure + key].FirstOrDefault()));
         }
     }
 
     // Anyone who may set attributes can put any text there. An unsigned 32-bit number is always a valid time.
-    private static string? TimeOf(string? unixSeconds) =>
+    private static string? TimeOf(Cib cib, string? unixSeconds) =>
         uint.TryParse(unixSeconds, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
-            ? ReplyTime.Of(DateTimeOffset.FromUnixTimeSeconds(seconds)) : null;
+            ? ReplyTime.Of(ClockCorrection.DateOf(cib, seconds)) : null;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Fencing;
 using Ha.Resources.Watchdog;
 
@@ -52,10 +53,10 @@ internal static class FenceView
 
     /// <summary>Returns the fencing history, oldest first.</summary>
     public static FenceHistoryReply History(Cib cib, string? only) =>
-        History(cib.Status.Fencing.Select(record => LateFencing.Corrected(record, cib.Status)), only);
+        History(cib, cib.Status.Fencing.Select(record => LateFencing.Corrected(record, cib.Status)), only);
 
     /// <summary>Returns the given fencing records, oldest first.</summary>
-    public static FenceHistoryReply History(IEnumerable<FencingRecord> records, string? only) => new()
+    public static FenceHistoryReply History(Cib cib, IEnumerable<FencingRecord> records, string? only) => new()
     {
         Records =
         [
@@ -66,7 +67,7 @@ internal static class FenceView
                     Node = record.Target,
                     Action = record.Action,
                     State = record.State.ToString().ToLowerInvariant(),
-                    At = DateTimeOffset.FromUnixTimeSeconds(record.RequestedAt).UtcDateTime
+                    At = ClockCorrection.DateOf(cib, record.RequestedAt).UtcDateTime
                         .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
                     Seconds = record.CompletedAt > 0 ? Math.Max(0, record.CompletedAt - record.RequestedAt) : null,
                     Origin = record.Origin,

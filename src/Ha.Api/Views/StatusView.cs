@@ -49,7 +49,7 @@ internal static class StatusView
             ],
             Conditions = Conditions.Replies(conditions, cib.Configuration),
             Procedures = ProcedureRules.Of(cib).FindAll(procedure => procedure.IsActive) is [_, ..] procedures
-                ? procedures.ConvertAll(ProcedureRules.ReplyOf) : null,
+                ? procedures.ConvertAll(procedure => ProcedureRules.ReplyOf(cib, procedure)) : null,
             FeatureLevel = FeatureLevels.Of(cib),
             Balancers = view.IsActive ? BalancerView.OfDirectors(cib) : null,
             Nodes = nodes,

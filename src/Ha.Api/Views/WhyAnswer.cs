@@ -4,6 +4,7 @@ using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Api.Views;
@@ -275,7 +276,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             return "";
         }
 
-        var since = DateTimeOffset.FromUnixTimeSeconds(pending.LastRun).ToString("HH:mm:ss", CultureInfo.InvariantCulture);
+        var since = ClockCorrection.DateOf(view.Cib, pending.LastRun).ToString("HH:mm:ss", CultureInfo.InvariantCulture);
         var failure = history.Entries.LastOrDefault(entry => entry.Operation == pending.Operation
             && entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal) && entry.ExitReason.Length > 0);
         return (pending.LastRun > 0 ? $" (since {since} UTC)" : "")

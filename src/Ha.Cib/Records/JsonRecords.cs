@@ -13,7 +13,7 @@ namespace Ha.InformationBase.Records;
 /// it, and ignores fields that it does not know.</summary>
 public static class JsonRecords
 {
-    /// <summary>The prefix of these options. The scheduler reads none of them.</summary>
+    /// <summary>The prefix of these options. The scheduler reads only <see cref="ClockCorrection"/>.</summary>
     public const string Prefix = "ha-record-";
 
     /// <summary>Returns true if an option has the reserved prefix.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Api;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Policy;
 using Ha.Policy.Scheduling.CrmSimulate;
@@ -43,7 +44,7 @@ internal static class ActivityTools
 
         var result = PolicySimulation.Run(context.Cib, new SimulationRequest
         {
-            Now = context.Now,
+            Now = context.ClusterNow,
             IsLive = true,
             WithExecution = options.Has("simulate"),
             Events =
@@ -116,24 +117,24 @@ internal static class ActivityTools
             .Where(state => node is null || state.Name == node)
             .SelectMany(state => state.History
                 .Where(history => resource is null || InstanceId.ResourceOf(history.ResourceId) == resource)
-                .SelectMany(history => Lines(state.Name, history, isAll)))));
+                .SelectMany(history => Lines(context.Cib, state.Name, history, isAll)))));
 
     private static string CoordinatorState(ToolContext context) => SettledRules.HasWorkInProgress(context.Cib)
-        || !PolicyEngine.Plan(context.Cib, context.Now, withReasons: false).IsSettled ? "S_TRANSITION_ENGINE" : "S_IDLE";
+        || !PolicyEngine.Plan(context.Cib, context.ClusterNow, withReasons: false).IsSettled ? "S_TRANSITION_ENGINE" : "S_IDLE";
 
-    private static IEnumerable<string> Lines(string node, ResourceHistory history, bool isAll)
+    private static IEnumerable<string> Lines(Cib cib, string node, ResourceHistory history, bool isAll)
     {
         var role = ClusterTools.RoleOf(history);
         return history.Entries
             .Where(entry => isAll || role != "Stopped" || entry.Status == OperationStatus.Pending)
             .OrderBy(entry => entry.CallId)
-            .Select(entry => $"{history.ResourceId}\t({history.Agent}):\t {role}: {Shown(node, history, entry)}");
+            .Select(entry => $"{history.ResourceId}\t({history.Agent}):\t {role}: {Shown(cib, node, history, entry)}");
     }
 
-    private static string Shown(string node, ResourceHistory history, HistoryEntry entry)
+    private static string Shown(Cib cib, string node, ResourceHistory history, HistoryEntry entry)
     {
         var key = $"{history.ResourceId}_{entry.Operation}_{(long)entry.Interval.TotalMilliseconds}";
-        var changed = DateTimeOffset.FromUnixTimeSeconds(entry.LastChange)
+        var changed = ClockCorrection.DateOf(cib, entry.LastChange)
             .ToString("yyyy-MM-dd HH:mm:ssZ", CultureInfo.InvariantCulture);
         return $"{key} (node={node}, call={entry.CallId}, rc={entry.ExitCode}, last-rc-change={changed}, "
             + $"exec={entry.ExecTimeMs}ms): {WordOf(entry.Status)}";

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Xml.Linq;
 using Ha.Api;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy.Scheduling.CrmMon;
 using static Ha.Cli.CrmTools.OptionValue;
 
@@ -57,7 +58,7 @@ internal static class FencingTools
 
         var tolerance = Seconds(options["tolerance"]);
         if (records.Exists(record => record.State == FencingState.Succeeded && record.Action != "on"
-            && record.CompletedAt >= context.Now - tolerance && tolerance > 0))
+            && record.CompletedAt >= context.ClusterNow - tolerance && tolerance > 0))
         {
             return new ToolOutcome.Print("");
         }
@@ -77,7 +78,8 @@ internal static class FencingTools
 
     private static ToolOutcome History(ToolOptions options, ToolContext context, string node)
     {
-        var records = context.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node).ToList();
+        var records = context.Cib.Status.Fencing.Where(record => node is "*" || record.Target == node)
+            .Select(record => ClockCorrection.Dated(context.Cib, record)).ToList();
         records = options.Has("last")
             ? [.. records.Where(one => one.State == FencingState.Succeeded).TakeLast(1)] : records;
         if (options["output-as"] != "xml")

@@ -73,7 +73,8 @@ internal static class MonitorTool
             Nodes = [.. context.Cib.Status.Nodes.Select(state => context.Reachable?.Contains(state.Name) is false
                 ? state with { IsMember = false, MemberSince = 0, IsProcessUp = false, Join = "down" } : state)],
         };
-        return new MonitorStatus(context.Cib with { Status = status }, context.Now, isLive: context.FileText is null)
+        return new MonitorStatus(
+            context.Cib with { Status = status }, context.ClusterNow, isLive: context.FileText is null)
         {
             LastChange = context.LastChange,
             IsInternal = name => RecordRegistry.IsNodeRecord(context.Cib, name),

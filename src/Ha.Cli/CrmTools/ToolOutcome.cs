@@ -1,5 +1,6 @@
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Cli.CrmTools;
@@ -86,6 +87,9 @@ internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string?
 
     /// <summary>The current Unix time in seconds.</summary>
     public long Now { get; init; }
+
+    /// <summary><see cref="Now"/> as a time of the cluster clock, which the times in the CIB follow.</summary>
+    public long ClusterNow => ClockCorrection.ToCluster(Cib, Now);
 
     /// <summary>The content of CIB_file, on which the tool works instead of the cluster; null if the variable is not
     /// set.</summary>

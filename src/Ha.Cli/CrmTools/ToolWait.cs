@@ -32,7 +32,7 @@ internal static class ToolWait
         }
 
         return step.Wanted is not null && idle is not null
-            && OutcomeView.Failures(step.Wanted, context.Cib, idle, context.Now) is [var first, ..]
+            && OutcomeView.Failures(step.Wanted, context.Cib, idle, context.ClusterNow) is [var first, ..]
             ? new ToolOutcome.Fail(ExitCode.Failed, first.Text) : new ToolOutcome.Print("");
     }
 }

@@ -28,6 +28,7 @@ internal static class ChangeText
         CibChange.SetProperty { Name: "maintenance-mode" } set => Maintenance("The cluster", set.Value),
         CibChange.SetProperty set when Acknowledgment.Of(set) is { Key: var key } => set.Value is null
             ? $"{key} is no longer acknowledged." : $"Acknowledged {key}. It stays in the status until it ends, and blocks nothing.",
+        CibChange.SetProperty { Name: ClockCorrection.Option, Value: not null } => "The cluster clock has been set.",
         CibChange.SetProperty set => $"The cluster option {set.Name} has been {(set.Value is null ? "removed" : "set")}.",
         CibChange.Cleanup cleanup =>
             $"Cleared the failures of {cleanup.ResourceId ?? "all resources"}{(cleanup.Node is null ? "" : $" on {cleanup.Node}")}.",

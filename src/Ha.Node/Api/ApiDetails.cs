@@ -24,7 +24,8 @@ internal sealed class ApiDetails(INodeGateway node)
 
     /// <summary>Handles GET /v1/fencing, which includes this node's attempts that are not yet in the log.</summary>
     public Task Fencing(HttpContext context) => ApiServer.Write(
-        context, FenceView.History(HealthRules.FencingOf(node.View), null), ReplyJson.Default.FenceHistoryReply);
+        context, FenceView.History(node.View.Cib, HealthRules.FencingOf(node.View), null),
+        ReplyJson.Default.FenceHistoryReply);
 
     private static string NameIn(HttpContext context) => context.Request.RouteValues["name"] as string ?? "";
 

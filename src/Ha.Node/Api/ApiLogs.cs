@@ -1,6 +1,7 @@
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Hosts;
 using Microsoft.AspNetCore.Http;
 
@@ -72,7 +73,7 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
         let request = new HostRequest(
             HostRequestKind.Logs) { Name = id, Words = [$"{count}", ResourceJournal.OfFailure], Nodes = [name] }
         select (new List<HostRequest> { request }, ReplyTime.Of(
-            DateTimeOffset.FromUnixTimeSeconds(failure.LastChange - SecondsBeforeFailure))))
+            ClockCorrection.DateOf(cib, failure.LastChange - SecondsBeforeFailure))))
         .FirstOrDefault(([], ""));
 
     private Task<HostAnswer[]> Ask(HttpContext context, HostRequest request) =>

@@ -19,7 +19,9 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
 
     public Task List(HttpContext context) => ApiServer.Write(
         context,
-        new ProceduresReply(ProcedureRules.Of(node.View.Cib).ConvertAll(ProcedureRules.ReplyOf), node.View.IsActive),
+        new ProceduresReply(
+            ProcedureRules.Of(node.View.Cib).ConvertAll(one => ProcedureRules.ReplyOf(node.View.Cib, one)),
+            node.View.IsActive),
         ReplyJson.Default.ProceduresReply);
 
     public Task Request(HttpContext context) => ApiBodies.WithBody(context, ApiLimits.MaxShortBodyBytes, Request);
@@ -91,7 +93,7 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
         }
 
         var answer = new ProcedureAnswer(
-            ProcedureRules.ReplyOf(procedure), decision.Text, decision.Warning, decision.NeedsYes,
+            ProcedureRules.ReplyOf(view.Cib, procedure), decision.Text, decision.Warning, decision.NeedsYes,
             reply is null ? null : reply with { Text = decision.Text });
         await (reply is { Outcome: not "ok" }
             ? Refuse(context, reply.Outcome == "unknown" ? ExitCode.TimedOut : ExitCode.Failed, reply.Text)

@@ -4,6 +4,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Events;
 using Ha.Node.Metrics;
 using Ha.Policy;
@@ -153,7 +154,7 @@ internal sealed class ApiRoutes
             return;
         }
 
-        var seconds = moment.ToUnixTimeSeconds();
+        var seconds = ClockCorrection.ToCluster(cib, moment.ToUnixTimeSeconds());
         await ApiServer.Write(
             context, StatusView.Of(FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, seconds), seconds),
             ReplyJson.Default.StatusReply);
@@ -221,7 +222,8 @@ internal sealed class ApiRoutes
         Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
         Now = Now(),
         DetectionMs = view.DetectionTime > TimeSpan.Zero ? (long)view.DetectionTime.TotalMilliseconds : null,
-        Fencing = view.UnloggedFencing.IsEmpty ? null : FenceView.History(HealthRules.FencingOf(view), null).Records,
+        Fencing = view.UnloggedFencing.IsEmpty ? null
+            : FenceView.History(view.Cib, HealthRules.FencingOf(view), null).Records,
     };
 
     // Subscribes to the next change before testing the condition, so that a change between the two steps is not missed.

@@ -4,6 +4,7 @@ using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Events;
 using Ha.Policy;
 using Microsoft.AspNetCore.Http;
@@ -50,12 +51,13 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
             return;
         }
 
+        var seconds = ClockCorrection.ToCluster(cib, moment.ToUnixTimeSeconds());
         var text = ReplyTime.Of(moment);
         var events = await new EventFilter(null, null, null, null, moment - s_eventWindow)
             .Find(node, 0, context.RequestAborted);
         await Write(
-            context, FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, moment.ToUnixTimeSeconds()),
-            new Question(name, on, isPromoted, moment.ToUnixTimeSeconds()),
+            context, FileWhyView.ViewOf(cib), PolicyEngine.Plan(cib, seconds),
+            new Question(name, on, isPromoted, seconds),
             [.. events.Events.Where(item => string.CompareOrdinal(item.At, text) <= 0)], text,
             GapNote(events.Events, text));
     }

@@ -210,7 +210,7 @@ internal static class BackupCommands
         var restored = EditedConfiguration.RolledBack(cib.Configuration, backup.Change.Configuration);
         var reason = parsed.GetValue(flags.Reason) is { Length: > 0 } given ? given : $"from the backup {Path.GetFileName(path)}";
         var change = new CibChange.SetConfiguration(restored, backup.Change.SourceText, cib.Revision, reason);
-        var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        var now = state.Now ?? TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         return await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
     }
 

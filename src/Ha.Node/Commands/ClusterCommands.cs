@@ -3,6 +3,7 @@ using System.Net;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
+using Ha.Cli.Commands.Changes;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Model;
@@ -20,7 +21,7 @@ internal static class ClusterCommands
     public static void AddTo(RootCommand root) => root.Add(new Command("cluster", "Create, join, change, stop, restore or dissolve a cluster")
     {
         Make(), Join(), StopCommands.Stop(), RotateKeyCommand.Create(), LeaveCommand.Create(), StopCommands.Dissolve(),
-        RecoverCommand.Create(), ClusterRestoreCommand.Create(), LostAfterSetting.Set(),
+        RecoverCommand.Create(), ClusterRestoreCommand.Create(), LostAfterSetting.Set(), ClockCommand.Create(),
     });
 
     /// <summary>Creates the --config option, the path of node.conf.</summary>

@@ -186,7 +186,7 @@ internal static class FileCommands
             }
 
 #pragma warning disable RS0030 // The command line's time is the time of day.
-            var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+            var now = state.Now ?? DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 #pragma warning restore RS0030
             configuration = Completed(cib.Configuration, configuration);
             var change = new CibChange.SetConfiguration(

@@ -6,6 +6,7 @@ using Ha.Api;
 using Ha.Cli;
 using Ha.Engine;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 
@@ -99,7 +100,8 @@ internal static class RecoverCommand
 
         var (recovered, members) = RecoveryRules.Recover(
             log, list.ToMembers(), settings.Name, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)),
-            Environment.UserName, TimeProvider.System.GetUtcNow().ToUnixTimeSeconds());
+            Environment.UserName,
+            ClockCorrection.ToCluster(log.Cib, TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()));
         await RecoveryRules.Install(store, recovered, cancel);
         error = EngineFiles.Of(settings).WriteNodes(list.With(members));
         if (error.Length > 0)

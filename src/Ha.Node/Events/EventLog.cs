@@ -258,6 +258,11 @@ internal sealed class EventLog
             return [New("config", $"{principal} {set.Reason}")];
         }
 
+        if (set is { Name: ClockCorrection.Option, Value: not null })
+        {
+            return [New("config", $"{principal} corrected the cluster clock{ReasonSuffix(set.Reason)}")];
+        }
+
         // Only an administrator's repair has a reason.
         return set.Reason.Length == 0 ? [] : [New("config", $"{principal} changed the record {set.Name}{ReasonSuffix(set.Reason)}")];
     }

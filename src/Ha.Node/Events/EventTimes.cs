@@ -27,7 +27,8 @@ internal sealed class EventTimes
         _lastCallAt = at;
         if (SecondsOf(change) is { } seconds)
         {
-            var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, at.ToUnixTimeSeconds())) + clockOffset;
+            var latest = Math.Max(0, (at - clockOffset).ToUnixTimeSeconds());
+            var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, latest)) + clockOffset;
             _replayTime = at - own > s_replayThreshold ? own : null;
         }
 

@@ -115,6 +115,8 @@ internal sealed partial class NodeHost
         ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool)
         ?? NodeBuild.Pending(View, NodeConditions.CertificateAttribute, _certificateProblem)
         ?? NodeBuild.Pending(View, WebRecords.UrlAttribute, _webUrl)
+        ?? NodeBuild.Pending(View, ClockConditions.Attribute, ClockConditions.ReportOf(
+            View.Cib, _settings.Name, _system.Scheduler.Now.ToUnixTimeSeconds() - ClusterSeconds))
         ?? NodeBuild.Pending(
             View, NodeConditions.TakeoverAttribute, _isTakenOver && View.Cib.Revision == 0 ? "true" : null);
 
@@ -135,6 +137,7 @@ internal sealed partial class NodeHost
         while (await timer.WaitForNextTickAsync() && !End.IsCompleted);
     }
 
+    // The announcement after each check also reports a jump of this host's clock.
     private async Task WatchForPacemaker()
     {
         _isTakenOver = !_settings.IsEmbedded && File.Exists(HandoverRecord.PathIn(_settings.StateDirectory));

@@ -18,6 +18,7 @@ using Ha.Balancing;
 using Ha.Engine;
 using Ha.History;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
 using Ha.Node.Api;
 using Ha.Node.Events;
@@ -143,7 +144,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             OnAddressAdded = _clients.OnAddressAcquired };
         var config = new ReplicaConfig(
             settings.Name, _incarnation, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), s_statusTimeout,
-            s_coldTimeout, Now());
+            s_coldTimeout, _system.Scheduler.Now.ToUnixTimeSeconds());
 
         var fenceAgents = new FenceAgents(settings.FenceDirectory, secrets);
         _routerFacts = new RouterFacts(this, Now, TimeProvider.System, _incarnation);
@@ -393,7 +394,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     private void Log(LogLevel level, string text) => _log.Write(level, text);
 
-    private long Now() => _system.Scheduler.Now.ToUnixTimeSeconds();
+    private long Now() => ClusterSeconds;
 
     private void OnReplica(object happened)
     {
@@ -417,7 +418,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         {
             _stateTimes.OnCommitted(past.Before, past.View, past.Changes);
             _history.Events.ReplayMembership(past.Changes, past.Before.Status);
-            _alerts.OnCommitted(past.Before, past.View, past.Changes, _system.Scheduler.Now);
+            _alerts.OnCommitted(
+                past.Before, past.View, past.Changes, _system.Scheduler.Now,
+                TimeSpan.FromSeconds(ClockCorrection.Of(past.View.Cib.Configuration)));
         }
 
         if (happened is not ReplicaEvent.StateChanged changed)

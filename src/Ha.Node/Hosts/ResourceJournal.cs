@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Processes;
@@ -87,7 +88,7 @@ internal static class ResourceJournal
         }
 
         return ActivityChecks.LastFailure(cib.Status.Find(self)?.HistoryOf(primitive.Id)) is { LastChange: var at }
-            ? [.. common, $"--until=@{at + 1}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
+            ? [.. common, $"--until=@{ClockCorrection.ToCalendar(cib, at) + 1}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
             : null;
     }
 }

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Policy.Live;
 
@@ -11,7 +12,8 @@ internal static class DateSpecRecheck
 
     /// <summary>Returns the Unix time of the next full minute; null if no rule has a date specification.</summary>
     public static long? NextRecheck(Configuration configuration, long now) =>
-        RulesOf(configuration).Any(HasDateSpec) ? ((now / Minute) + 1) * Minute : null;
+        RulesOf(configuration).Any(HasDateSpec)
+            ? now + Minute - ((now + ClockCorrection.Of(configuration)) % Minute) : null;
 
     private static bool HasDateSpec(RuleExpression expression) => expression switch
     {

@@ -1,11 +1,12 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy.Rules;
 using Ha.Policy.Scheduling.Placement;
 
 namespace Ha.Policy.Live;
 
 /// <summary>A future change in the result of a time-based rule.</summary>
-/// <param name="At">Unix time of the change, in seconds.</param>
+/// <param name="At">The calendar time of the change, in Unix seconds.</param>
 /// <param name="Id">The constraint or attribute set that contains the rule.</param>
 /// <param name="Holds">The rule's result from that time on.</param>
 /// <param name="Origin">Where the rule is defined in the configuration.</param>
@@ -34,10 +35,11 @@ public static class NextRuleChange
         }
 
         var ids = Related(top, resource).ToList();
+        var start = ClockCorrection.ToCalendar(cib, now);
         RuleChange? next = null;
         foreach (var (id, rule, origin) in OfConstraints(configuration, ids, top.Id).Concat(OfSets(configuration, ids)))
         {
-            if (Has<DateExpression>(rule) && FindChange(cib, rule, now, next?.At, configuration.Resources
+            if (Has<DateExpression>(rule) && FindChange(cib, rule, start, next?.At, configuration.Resources
                 .SelectMany(ResourceTree.Of).OfType<Primitive>().Where(one => ids.Contains(one.Id)).ToList())
                 is var (at, holds))
             {

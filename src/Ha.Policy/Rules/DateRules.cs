@@ -8,7 +8,13 @@ internal static class DateRules
 {
     private static readonly RuleOutcome s_never = new(false, null);
 
-    public static RuleOutcome Evaluate(DateExpression expression, in RuleInput input) =>
+    public static RuleOutcome Evaluate(DateExpression expression, in RuleInput input)
+    {
+        var outcome = AtCalendarTime(expression, input with { Now = input.Now + input.CorrectionSeconds });
+        return outcome with { ChangesAt = outcome.ChangesAt - input.CorrectionSeconds };
+    }
+
+    private static RuleOutcome AtCalendarTime(DateExpression expression, in RuleInput input) =>
         expression.Operation.ToLowerInvariant() switch
         {
             "in_range" or "" => InRange(expression, input),

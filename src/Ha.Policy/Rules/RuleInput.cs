@@ -9,6 +9,9 @@ public readonly record struct RuleInput
     /// <summary>The current Unix time in seconds.</summary>
     public required long Now { get; init; }
 
+    /// <summary>The seconds to add to <see cref="Now"/> for the calendar time.</summary>
+    public long CorrectionSeconds { get; init; }
+
     /// <summary>The offset of local time from UTC. Applies to times without an explicit offset and to date
     /// specifications.</summary>
     public TimeSpan LocalOffset { get; init; }

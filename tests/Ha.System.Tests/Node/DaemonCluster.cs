@@ -108,7 +108,7 @@ internal sealed class DaemonCluster : IDisposable
     public async Task<(int Code, JsonNode? Reply)> Run(string node, string line)
     {
         var words = line.Split(' ');
-        string[] config = words is ["cluster" or "node" or "backup", not ("drain" or "undrain"), ..]
+        string[] config = words is ["cluster" or "node" or "backup", not ("drain" or "undrain" or "sync-clock"), ..]
             ? ["--config", Config(node)] : [];
         var (code, output, _) = await CommandLine.Run(
             null, [.. words, .. config, "--json", "--socket", $"{Root}/{node}/api.sock"]);

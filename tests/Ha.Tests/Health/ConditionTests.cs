@@ -46,6 +46,8 @@ public sealed class ConditionTests
         ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
         ["pacemaker-running/n3"] = Attribute(NodeConditions.PacemakerAttribute, "true"),
         ["takeover-unfinished"] = Attribute(NodeConditions.TakeoverAttribute, "true"),
+        ["host-clock-differs/n3"] = Attribute(ClockConditions.Attribute, "900"),
+        ["cluster-clock-wrong"] = Commands("transient n1 #clock-offset 900; transient n2 #clock-offset 900; transient n3 #clock-offset 901", "property ha-record-clock-correction 900"),
         ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
         ["certificate-expiry/n3"] = Attribute(NodeConditions.CertificateAttribute, "expired"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),

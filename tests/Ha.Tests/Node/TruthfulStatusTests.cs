@@ -114,7 +114,7 @@ public sealed class TruthfulStatusTests : IDisposable
         Assert.Single(status.Attention, item => item.Text.Contains("failed", StringComparison.Ordinal));
         Assert.Equal("unknown", status.Resources[0].State);
         Assert.DoesNotContain("✔", StatusText.Of(status).Split("RESOURCES")[1], StringComparison.Ordinal);
-        Assert.Equal(2, FenceView.History(HealthRules.FencingOf(view), "n1").Records.Count);
+        Assert.Equal(2, FenceView.History(view.Cib, HealthRules.FencingOf(view), "n1").Records.Count);
         var why = WhyView.Of(view, Plan(), "web", null, [])!;
         Assert.Contains("fencing of n1 failed", why.Answer, StringComparison.Ordinal);
         Assert.StartsWith("ha node confirm-off n1", Assert.Single(why.Next), StringComparison.Ordinal);

@@ -2,6 +2,7 @@ using System.Text;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Tests.Policy;
@@ -23,6 +24,17 @@ public sealed class DateSpecRecheckTests
     [InlineData("constraints { location { l { rsc = a, node = n1, score = 5 } } }")]
     public void Without_such_rules_nothing_is_planned_by_the_clock(string text) =>
         Assert.Null(PolicyEngine.Plan(Read(text), Now, withReasons: false).Graph.RecheckAt);
+
+    [Theory]
+    [InlineData("date-spec { hours = \"9-16\" }")]
+    [InlineData("start = \"2026-02-28 14:06:00Z\", end = \"2026-03-01\"")]
+    public void A_corrected_clock_rechecks_at_the_calendar_time(string expression)
+    {
+        const long ahead = 31_536_007;
+        var cib = Read($$"""constraints.location.l { rsc = a, rule { score = 5, expressions = [ { {{expression}} } ] } }""");
+        cib = CibChanges.Apply(cib, ClockCorrection.Store(-ahead, "")).Cib;
+        Assert.Equal(Now + ahead + 48, PolicyEngine.Plan(cib, Now + ahead, withReasons: false).Graph.RecheckAt);
+    }
 
     private static Cib Read(string text)
     {

@@ -32,7 +32,7 @@ public sealed class ReleasedRecordTests
         // The recorded times are those of n1.
         var plan = PolicyEngine.Plan(cib, RecordedAt);
         AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds");
-        AssertSame("fencing.json", FenceView.History(HealthRules.FencingOf(node.View), null));
+        AssertSame("fencing.json", FenceView.History(node.View.Cib, HealthRules.FencingOf(node.View), null));
         AssertSame("events.json", await new EventFilter(null, null, null, null, null).Find(node, 0, default), "at");
     }
 

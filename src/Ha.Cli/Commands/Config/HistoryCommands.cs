@@ -122,7 +122,7 @@ internal static class HistoryCommands
             // concurrent change.
             var restored = EditedConfiguration.RolledBack(cib.Configuration, old.Configuration);
             var change = new CibChange.SetConfiguration(restored, old.SourceText, cib.Revision, reason);
-            var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+            var now = state.Now ?? TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
             code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel);
             if (!parsed.GetValue(flags.DryRun) && old.SourceText != cib.SourceText
                 && code is ExitCode.Ok or ExitCode.NotAchieved or ExitCode.TimedOut)

@@ -5,6 +5,7 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.Records;
 using Ha.Policy.Scheduling.CrmSimulate;
 
 namespace Ha.Cli.Commands.Simulation;
@@ -178,7 +179,7 @@ internal static class SimulateCommand
             call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
         }
 
-        at = start.Remark.Length > 0 ? start.Now : null;
+        at = start.Remark.Length > 0 ? ClockCorrection.ToCalendar(start.Cib, start.Now) : null;
         var request = events.Read(parsed, asked with
         {
             Now = start.Now,

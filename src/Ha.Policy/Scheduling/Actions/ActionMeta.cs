@@ -145,7 +145,7 @@ internal static class ActionMeta
                 origin, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at))
         {
             var interval = Math.Max(intervalMs / 1000, 1);
-            var past = (run.Now - at.ToUnixTimeSeconds()) % interval;
+            var past = (run.Now + run.CorrectionSeconds - at.ToUnixTimeSeconds()) % interval;
             var seconds = past > 0 ? interval - past : -past;
             meta["start-delay"] = Number(seconds * 1000);
         }

@@ -49,10 +49,11 @@ public sealed class MonitorStatus(Cib cib, long now, bool isLive)
     public string ToText(IReadOnlySet<string> sections, bool showsInactive, bool isByNode) =>
         MonitorText.Of(this, sections, showsInactive, isByNode);
 
-    /// <summary>Formats a time as C's ctime does, in the cluster's time zone.</summary>
+    /// <summary>Formats a time of the cluster clock as C's ctime does, in the cluster's time zone.</summary>
     public string TimeText(long seconds)
     {
-        var time = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, uint.MaxValue)) + Run.LocalOffset;
+        var time = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds + Run.CorrectionSeconds, 0, uint.MaxValue))
+            + Run.LocalOffset;
         return string.Create(CultureInfo.InvariantCulture, $"{time:ddd MMM} {time.Day,2} {time:HH:mm:ss yyyy}");
     }
 

@@ -1,5 +1,6 @@
 using System.Xml.Linq;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling.CrmSimulate;
 using Ha.Policy.Scheduling.Model;
@@ -24,7 +25,8 @@ internal static class MonitorXml
             new("failures", run.Failures.Where(one => !StatusFacts.IsMaskedProbe(one.Entry))
                 .Select(failure => Failure(status, failure))),
             new("fence_history", status.Cib.Status.Fencing.Reverse()
-                .Select(record => MonitorStatus.FenceEvent(LateFencing.Corrected(record, status.Cib.Status)))),
+                .Select(record => MonitorStatus.FenceEvent(
+                    ClockCorrection.Dated(status.Cib, LateFencing.Corrected(record, status.Cib.Status))))),
             new("tickets", status.Cib.Status.Tickets.Select(ticket => Element(
                 "ticket", ("id", ticket.Id), ("status", ticket.IsGranted ? "granted" : "revoked"),
                 ("standby", ticket.IsStandby)))),
@@ -61,7 +63,7 @@ internal static class MonitorXml
                 "current_dc", ("present", true), ("version", EmulatedPacemaker.Version), ("name", coordinator.Name),
                 ("id", coordinator.Id), ("with_quorum", status.Cib.Status.HasQuorum == true)),
             Element("last_update", ("time", status.TimeText(run.Now))),
-            Element("last_change", ("time", status.TimeText(at)), ("user", user), ("client", "ha"), ("origin", origin)),
+            Element("last_change", ("time", status.TimeText(at - run.CorrectionSeconds)), ("user", user), ("client", "ha"), ("origin", origin)),
             Element("nodes_configured", ("number", run.Nodes.Count)),
             Element(
                 "resources_configured", ("number", run.InstanceCount), ("disabled", run.DisabledCount),

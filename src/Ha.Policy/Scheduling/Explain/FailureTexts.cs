@@ -85,7 +85,7 @@ internal static class FailureTexts
         var expiry = resource.FailureTimeout > 0 && last > 0
             ? string.Create(
                 CultureInfo.InvariantCulture,
-                $"; the ban ends when the failure expires at {DateTimeOffset.FromUnixTimeSeconds(last + resource.FailureTimeout):HH:mm:ss} UTC")
+                $"; the ban ends when the failure expires at {DateTimeOffset.FromUnixTimeSeconds(last + resource.FailureTimeout + run.CorrectionSeconds):HH:mm:ss} UTC")
             : $"; the ban lasts until you run 'ha cleanup {resource.Source.Id}'";
         var isFinal = count >= Scores.Infinity;
         var code = isFinal && failure is { Operation: Tasks.Start, Status: OperationStatus.Timeout }

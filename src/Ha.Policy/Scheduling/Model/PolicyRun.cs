@@ -19,11 +19,15 @@ internal sealed class PolicyRun
     /// <summary>The current Unix time in seconds.</summary>
     public required long Now { get; init; }
 
+    /// <summary>The seconds to add to a time of the cluster clock for the calendar time.</summary>
+    public long CorrectionSeconds { get; init; }
+
     /// <summary>The offset from UTC of the time that rules use.</summary>
     public TimeSpan LocalOffset { get; init; }
 
     /// <summary>The input for rules that depend only on the time.</summary>
-    public Rules.RuleInput RuleInput => new() { Now = Now, LocalOffset = LocalOffset };
+    public Rules.RuleInput RuleInput =>
+        new() { Now = Now, CorrectionSeconds = CorrectionSeconds, LocalOffset = LocalOffset };
 
     public required PolicyOptions Options { get; init; }
 

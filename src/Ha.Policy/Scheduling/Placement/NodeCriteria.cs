@@ -115,7 +115,7 @@ internal static class NodeCriteria
         if (run.Options.ShutdownLockLimit > 0)
         {
             var end = Math.Clamp(resource.LockTime + run.Options.ShutdownLockLimit, 0, uint.MaxValue);
-            until = DateTimeOffset.FromUnixTimeSeconds(end).ToString("'; the lock expires at 'yyyy-MM-dd HH:mm:ss' UTC'", CultureInfo.InvariantCulture);
+            until = DateTimeOffset.FromUnixTimeSeconds(end + run.CorrectionSeconds).ToString("'; the lock expires at 'yyyy-MM-dd HH:mm:ss' UTC'", CultureInfo.InvariantCulture);
             run.Recheck(resource.LockTime + run.Options.ShutdownLockLimit + 1, "shutdown lock expiration");
         }
 

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Unpack;
@@ -9,11 +10,13 @@ internal static class UnpackStages
 {
     public static PolicyRun Read(Cib cib, long now, bool withScores, bool withReasons, bool isLive)
     {
+        var correction = ClockCorrection.Of(cib.Configuration);
         var run = new PolicyRun
         {
             Cib = cib,
             Now = now,
-            LocalOffset = ClusterTimeZone.OffsetAt(cib, now),
+            CorrectionSeconds = correction,
+            LocalOffset = ClusterTimeZone.OffsetAt(cib, now + correction),
             Options = new PolicyOptions(),
             IsLive = isLive,
             ScoreLines = withScores ? [] : null,

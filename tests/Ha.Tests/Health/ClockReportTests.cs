@@ -1,0 +1,40 @@
+using Ha.Api.Health;
+using Ha.Api.Records;
+using Ha.InformationBase.Records;
+
+namespace Ha.Tests.Health;
+
+/// <summary>What nodes report about their clocks, and when a correction is refused.</summary>
+public sealed class ClockReportTests
+{
+    private readonly HealthWorld _world = new();
+
+    [Theory]
+    [InlineData("n1", 59, null)]
+    [InlineData("n1", -60, "-60")]
+    [InlineData("n2", 59, "60")]
+    [InlineData("n2", 5, null)]
+    [InlineData("n2", 900, "900")]
+    public void Only_a_large_change_is_published(string node, long offset, string? expected)
+    {
+        _world.Do("transient n2 #clock-offset 60");
+        Assert.Equal(expected, ClockConditions.ReportOf(_world.Cib, node, offset));
+    }
+
+    [Fact]
+    public void A_clock_is_adopted_only_if_most_hosts_agree()
+    {
+        Assert.NotNull(ClockConditions.WhyNotAdopt(_world.Cib, "n1", 900));
+        _world.Do("transient n2 #clock-offset 901");
+        Assert.Null(ClockConditions.WhyNotAdopt(_world.Cib, "n1", 900));
+    }
+
+    [Fact]
+    public void A_correction_waits_for_the_last_upgrade()
+    {
+        _world.Do("transient n1 #ha-feature-level 3; transient n2 #ha-feature-level 3; transient n3 #ha-completes-restarts true");
+        Assert.NotNull(FeatureLevels.Refusal(ClockCorrection.Store(900, ""), _world.Cib, _world.Cib));
+        _world.Do("transient n3 #ha-feature-level 3");
+        Assert.Null(FeatureLevels.Refusal(ClockCorrection.Store(900, ""), _world.Cib, _world.Cib));
+    }
+}
