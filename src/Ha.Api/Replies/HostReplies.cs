@@ -48,6 +48,7 @@ internal static class HostRequestKind
     public const string Report = "report";
     public const string Logs = "logs";
     public const string ReachAddresses = "reach-addresses";
+    public const string PortStep = "port-step";
     public const string Command = "command";
 }
 

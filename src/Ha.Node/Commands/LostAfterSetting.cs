@@ -50,11 +50,13 @@ internal static partial class LostAfterSetting
     public static Command Set()
     {
         var name = new Argument<string>("setting") { Description = "The setting to change" };
-        name.AcceptOnlyFromAmong(LostAfterOption.Name);
-        var value = new Argument<string>("value") { Description = "How long a node may be silent before it counts as failed, such as 8s" };
+        name.AcceptOnlyFromAmong(LostAfterOption.Name, PortSetting.Name);
+        var value = new Argument<string>("value") { Description = "For lost-after, how long a node may be silent before it counts as failed, such as 8s. For port, the TCP port for cluster communication" };
         return MemberSession.Run(
-            new Command("set", "Change lost-after on all nodes while the cluster runs") { name, value },
-            (session, parsed) => Set(session, parsed.GetRequiredValue(value)));
+            new Command("set", "Change lost-after or the port on all nodes while the cluster runs") { name, value },
+            (session, parsed) => parsed.GetRequiredValue(name) == PortSetting.Name
+                ? PortSetting.Set(session, parsed.GetRequiredValue(value))
+                : Set(session, parsed.GetRequiredValue(value)));
     }
 
     /// <summary>Returns advice if this host's cluster uses a short value that cluster.conf does not ask for.</summary>

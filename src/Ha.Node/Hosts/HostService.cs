@@ -35,6 +35,7 @@ internal sealed class HostService : IDisposable
     private readonly INodeGateway _node;
     private readonly PeerClient _peers;
     private readonly KeyRotation _keys;
+    private readonly PortChange _port;
     private readonly CancellationTokenSource _ended = new();
     private readonly SemaphoreSlim _reportSlot = new(1);
 
@@ -48,6 +49,7 @@ internal sealed class HostService : IDisposable
         NodeSettings settings, INodeGateway node, Func<string> reloadKey, Func<Task> leave, Action<string> warn)
     {
         (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
+        _port = new PortChange(settings);
         Shutdown = new JointShutdown(settings, node, leave);
         Secrets = new SecretSharing(settings, () => node.View.LinkMembers, IsWitness, warn);
         _ = Secrets.Run(_ended.Token);
@@ -77,7 +79,7 @@ internal sealed class HostService : IDisposable
             HostRequestKind.Report => Ask(
                 AllNodes.Where(node => node != _settings.Name), request, cancel, PeerRequests.MaxDuration),
             HostRequestKind.Ping or HostRequestKind.CheckAddresses or HostRequestKind.Stop
-                or HostRequestKind.Logs or HostRequestKind.ReachAddresses
+                or HostRequestKind.Logs or HostRequestKind.ReachAddresses or HostRequestKind.PortStep
                 or HostRequestKind.Dissolve => Ask(request.Nodes.Distinct().Take(NodeList.MaxNodes), request, cancel),
             _ => null,
         };
@@ -148,6 +150,7 @@ internal sealed class HostService : IDisposable
         HostRequestKind.ExchangeSecrets => Secrets.Serve(request),
         HostRequestKind.DropSecrets => Secrets.Drop(request),
         HostRequestKind.KeyStep => _keys.Step(request),
+        HostRequestKind.PortStep => await _port.Step(request, cancel),
 
         // A rotation continues if its client goes away.
         HostRequestKind.RotateKey => await _keys.Run(step => Ask(AllNodes, step, _ended.Token), request.IsDryRun),

@@ -1,5 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Net;
+using System.Net.Sockets;
 using Ha.Api;
 
 namespace Ha.Tests.Node;
@@ -63,6 +65,46 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
         Assert.False((bool)(await _cluster.SetSecret("n1", "second", "db"))["changed"]!);
         await _cluster.SetSecret("n1", "second", "db", "--all-nodes");
         Assert.Equal("second", _cluster.Secret("n3", "db"));
+    }
+
+    [Fact]
+    public async Task The_port_changes_only_if_all_nodes_can_use_it()
+    {
+        var port = TestPorts.Next();
+        var line = $"cluster set port {port}";
+        int Switched() => Enumerable.Range(1, 3).Count(number =>
+            File.ReadAllLines($"{_cluster.Root}/n{number}/etc/nodes.conf").Contains($"port = {port}"));
+        Assert.Equal(ExitCode.Usage, (await _cluster.Run("n1", "cluster set port 70000")).Code);
+        Assert.Equal(ExitCode.Refused, (await _cluster.Run("n1", line)).Code);
+        await _cluster.Ok("n1", "pause");
+        using (var other = new TcpListener(IPAddress.Parse("127.0.0.3"), port))
+        {
+            other.Start();
+            Assert.Equal(ExitCode.Refused, (await _cluster.Run("n1", line)).Code);
+        }
+
+        await _cluster.Ok("n1", $"{line} --dry-run");
+        Assert.Equal(0, Switched());
+
+        await _cluster.Ok("n2", line);
+        Assert.Equal(3, Switched());
+        await _cluster.Ok("n2", "resume --wait 2m");
+        await _cluster.WaitForVoters("n3", 3);
+        Assert.Equal(["start n1 first"], _cluster.Operations);
+    }
+
+    [Fact]
+    public async Task A_wrong_cluster_clock_is_reported_and_corrected()
+    {
+        async Task<bool> IsReported() =>
+            $"{(await _cluster.Run("n1", "status")).Reply}".Contains("cluster-clock-wrong", StringComparison.Ordinal);
+        await _cluster.Ok("n1", "records set ha-record-clock-correction 31536000 --yes");
+        await Eventually.TrueAsync(IsReported);
+        await _cluster.Ok("n1", "cluster sync-clock --dry-run");
+        Assert.True(await IsReported());
+        await _cluster.Ok("n1", "cluster sync-clock --wait 2m");
+        Assert.False(await IsReported());
+        Assert.Equal(["start n1 first"], _cluster.Operations);
     }
 
     [Fact]

@@ -67,6 +67,8 @@ internal static class CommandManual
             ("Create a cluster of two nodes", "ha cluster make n1=10.0.0.11 n2=10.0.0.12"),
             ("On each other host, run the join command that 'ha cluster make' printed for it, which has this form", "ha cluster join TOKEN"),
             ("Stop all resources and then the ha daemon on every node, for example before a planned power outage", "ha cluster stop"),
+            ("Show what setting the cluster clock to this host's time would start, stop or move", "ha cluster sync-clock --dry-run"),
+            ("Test whether all nodes reach each other on another port", "ha cluster set port 5491 --dry-run"),
             ("Replace the cluster key, with which the nodes authenticate each other", "ha cluster rotate-key")),
         new("init", Setup, """
             Writes a commented cluster.conf with this cluster's node names, and lists the steps that remain. It does not
