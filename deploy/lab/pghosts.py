@@ -1,5 +1,5 @@
 """PostgreSQL under ha on three Debian hosts, with clients that write and an observer outside the cluster. Used by
-tiebreak and patchday."""
+tiebreak, patchday and convert."""
 
 import json
 import os

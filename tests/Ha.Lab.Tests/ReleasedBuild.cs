@@ -5,8 +5,8 @@ using Xunit.Sdk;
 
 namespace Ha.Lab.Tests;
 
-/// <summary>The build of the last release. HA_RELEASED_PROGRAM may name the directory of a ready build. Otherwise the
-/// release is built once from the git history into artifacts/released.</summary>
+/// <summary>The build of the last release. HA_RELEASED_PROGRAM may name a directory with its program and
+/// ha.deb. Otherwise the release is built once from the git history into artifacts/released.</summary>
 internal static class ReleasedBuild
 {
     public const string Commit = "eee7e06";
@@ -64,6 +64,13 @@ public enum Build
 {
     Released,
     Current,
+}
+
+/// <summary>A test that is skipped if the released build is not available.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class FactWithReleasedBuildAttribute : FactAttribute
+{
+    public FactWithReleasedBuildAttribute() => Skip = ReleasedBuild.WhyMissing();
 }
 
 /// <summary>One row for each <see cref="Build"/>. The rows are skipped if the released build is not available.

@@ -34,7 +34,8 @@ internal static class ClusterClock
         }
 
         var cib = CommitMachine.CibWithUncommitted(state);
-        var nodes = cib.Status.Nodes;
+        // A restricted member reports one of these times itself.
+        var nodes = cib.Status.Nodes.Where(node => !state.Nodes.Any(one => one.IsRestricted && one.Name == node.Name));
         return Math.Max(
             ClockCorrection.ToCluster(cib, step.Config.WallSeconds(step.Now)),
             nodes.SelectMany(node => (long[])[node.MemberSince, node.ProcessSince]).DefaultIfEmpty(0).Max());

@@ -102,7 +102,7 @@ public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
     // The last change is one that a witness may make. Once it is appended, the leader has seen the others too.
     private async Task AssertChangesAreDropped()
     {
-        var entry = new HistoryEntry { Operation = OperationName.Start };
+        var entry = new HistoryEntry { Id = "app_last_0", Operation = OperationName.Start };
         var start = new OperationIntent { Node = "n2", ResourceId = "app", Agent = new("ocf", "test", "app"), Entry = entry };
         (string Id, CibChange Change)[] changes =
         [

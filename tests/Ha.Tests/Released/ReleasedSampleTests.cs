@@ -151,7 +151,7 @@ public sealed class ReleasedSampleTests
 
         File.WriteAllText(path, $"{expiry.AddYears(50).ToUnixTimeSeconds()}");
         Assert.True(files.IsInvited(guest));
-        Assert.True(files.TryUse(guest, System.Net.IPAddress.Loopback));
+        Assert.NotNull(files.TryUse(guest, System.Net.IPAddress.Loopback));
         Assert.False(files.IsInvited(guest));
     }
 

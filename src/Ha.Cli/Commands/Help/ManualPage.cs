@@ -12,6 +12,7 @@ internal static class ManualPage
         ("/etc/ha/node.conf", "The settings of this node"),
         ("/etc/ha/nodes.conf", "The names and addresses of the nodes, unless the cluster uses corosync"),
         ("/etc/ha/cluster.key", "The key with which the nodes authenticate each other, unless the cluster uses corosync"),
+        ("/etc/ha/node-NAME.key", "This node's own key, which the other nodes require in addition"),
         ("/var/lib/ha", "The cluster's state, history and secrets"),
         ("/run/ha/api.sock", "The API socket of the ha daemon"),
     ];
