@@ -148,7 +148,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         var lastReported = "";
         while (!_isStopping)
         {
-            var why = Run();
+            var why = _haltReason ?? Run();
             _isConnected = false;
             _canSend = false;
             if (_isStopping)
@@ -246,9 +246,8 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
                 // Drop the multicast then; the next view starts a new epoch anyway.
                 state = input switch
                 {
-                    ViewInput.Received(var from, EngineMessage.Nodes or EngineMessage.PoweredOff)
-                        when !_list.IsFullMember(from) => state,
-                    ViewInput.Received { Message: EngineMessage.Nodes nodes } => OnNodeList(state, nodes.List),
+                    ViewInput.Received(var from, EngineMessage.PoweredOff) when !_list.IsFullMember(from) => state,
+                    ViewInput.Received(var from, EngineMessage.Nodes nodes) => OnNodeList(state, from, nodes.List),
                     ViewInput.Multicast when !state.CanSend => state,
                     ViewInput.Multicast(var bytes) =>
                         Step(state, new ViewInput.Multicast(Relayed.Outgoing(_list, member, bytes))),
@@ -257,6 +256,11 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             }
 
             _taken.Clear();
+            if (_haltReason is not null)
+            {
+                return _haltReason;
+            }
+
             AdoptCommitted();
             AdoptLostAfter();
             if (!ReferenceEquals(known, _list))
@@ -393,35 +397,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             _onEvent(new LinkEvent.ProblemsChanged(_problems = problems));
         }
 
-        var stamp = files.Stamp;
-        if (stamp == _stamp)
-        {
-            return;
-        }
-
-        _stamp = stamp;
-        if (files.ReadNodes(out var error) is not { } list)
-        {
-            OnWarning($"The change to nodes.conf is ignored: {error}");
-        }
-        else if (list.Revision >= _list.Revision && list.WithKeysOf(_list) is var keyed && keyed != list
-            && (list.Revision > _list.Revision || keyed == _list))
-        {
-            SaveNodeList(keyed);
-        }
-        else if (list.Revision > _list.Revision)
-        {
-            SetNodeList(list);
-        }
-        else if (list.Revision < _list.Revision)
-        {
-            OnWarning($"nodes.conf was changed to an older revision of the node list (revision {list.Revision}). The ha daemon is overwriting the file with the list in use (revision {_list.Revision}).");
-            SaveNodeList(_list);
-        }
-        else if (list != _list)
-        {
-            OnWarning("The change to nodes.conf is ignored, because the 'revision' number in the file was not increased. Increase it to apply the change.");
-        }
+        ReloadNodeList(state);
     }
 
     // Listing the interfaces is expensive, so it is done only while this node has no peer.

@@ -7,6 +7,71 @@ namespace Ha.Engine;
 // The part of the link that takes the node list from the log and from peers, and stores it.
 public sealed partial class EmbeddedLink
 {
+    // The restricted members that have sent a list with this node in it since the daemon started.
+    private readonly HashSet<uint> _listedBy = [];
+
+    // Why the engine stays off until the daemon restarts, or null.
+    private string? _haltReason;
+
+    private void ReloadNodeList(ViewState state)
+    {
+        var stamp = files.Stamp;
+        if (stamp == _stamp)
+        {
+            return;
+        }
+
+        _stamp = stamp;
+        if (files.ReadNodes(out var error) is not { } edited)
+        {
+            OnWarning($"The change to nodes.conf is ignored: {error}");
+            return;
+        }
+
+        var list = edited.WithKeysOf(_list);
+        var followsOthers = !_list.IsFullMember(state.Self.NodeId) && state.Mutual.Count > 1 && list.Port == _list.Port;
+        if (list.Revision < _list.Revision)
+        {
+            OnWarning($"nodes.conf was changed to an older revision of the node list (revision {list.Revision}). The ha daemon is overwriting the file with the list in use (revision {_list.Revision}).");
+            SaveNodeList(_list);
+        }
+        else if (list.Revision > _list.Revision && followsOthers)
+        {
+            OnWarning("The change to nodes.conf is undone, because this node is a witness. Edit the file on another node.");
+            SaveNodeList(_list);
+        }
+        else if (list.Revision == _list.Revision && list != _list)
+        {
+            OnWarning("The change to nodes.conf is ignored, because the 'revision' number in the file was not increased. Increase it to apply the change.");
+        }
+        else if (list != edited)
+        {
+            SaveNodeList(list);
+        }
+        else if (list != _list)
+        {
+            SetNodeList(list);
+        }
+    }
+
+    // A witness's list is never stored. But after 'ha cluster recover' on the witness, former nodes that return must
+    // not start resources beside the recovered cluster. A witness cannot halt a node that it has already worked with.
+    private void OnListOfWitness(EngineNode witness, NodeList list, uint own)
+    {
+        if (list.Find(own) is not null)
+        {
+            _listedBy.Add(witness.Id);
+        }
+        else if (list.Revision > _list.Revision && !_listedBy.Contains(witness.Id) && IsRecovered(list, witness))
+        {
+            _haltReason = $"the witness {witness.Name} reports that this node ({self}) was removed from the cluster, as 'ha cluster recover' does. "
+                + $"If that is right, run 'ha cluster leave' here. Otherwise, stop ha on {witness.Name}, and restart ha here";
+        }
+    }
+
+    private bool IsRecovered(NodeList list, EngineNode survivor) =>
+        _list.Nodes.All(node => node.Id == survivor.Id || list.Find(node.Id) is null);
+
     // Every node does this for itself, so the revision stays. It must not grow on a node whose list is out of date.
     private void AdoptLostAfter()
     {
@@ -49,9 +114,18 @@ public sealed partial class EmbeddedLink
         SetNodeList(list);
     }
 
-    private ViewState OnNodeList(ViewState state, NodeList list)
+    private ViewState OnNodeList(ViewState state, uint from, NodeList list)
     {
-        if (list.Revision > _list.Revision)
+        if (_list.Find(from) is not { } sender)
+        {
+            return state;
+        }
+
+        if (sender.IsRestricted)
+        {
+            OnListOfWitness(sender, list, state.Self.NodeId);
+        }
+        else if (list.Revision > _list.Revision)
         {
             // This node was removed, and another was added under its name. It must not take over that node's ID.
             var isReplaced = list.Nodes.Any(node => node.Name == self && node.Id != state.Self.NodeId);

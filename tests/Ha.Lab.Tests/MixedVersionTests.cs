@@ -31,9 +31,10 @@ public sealed class MixedVersionTests : IDisposable
     {
         using var lab = Up(s_hosts.Length, Engine.Embedded, coordinatorBuild);
 
-        // The coordinator is the longest-standing member. "same" keeps its build, and "other" changes to the other one.
+        // The coordinator is the longest-standing member with the lowest ID, so never n3. "same" has its build, and
+        // "other" has or gets the other one.
         var coordinator = int.Parse(lab.Status(1)!.Value.GetProperty("coordinator").GetString()![1..], null);
-        var (same, other) = ((coordinator % 3) + 1, ((coordinator + 1) % 3) + 1);
+        var (same, other) = (3 - coordinator, 3);
 
         // A fenced host stays off until the test starts it. The scores decide the target of each failover, and are
         // lower than the stickiness, so that nothing moves back.
@@ -103,7 +104,8 @@ public sealed class MixedVersionTests : IDisposable
     private Lab Up(int hosts, Engine engine, Build build)
     {
         File.Copy($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/ha", $"{_selector}/ha");
-        Array.ForEach(s_hosts, host => Select(host, build));
+        // A cluster in which every node has this build converts its keys, and then refuses the released build.
+        Array.ForEach(s_hosts, host => Select(host, host == 3 ? Build.Released : build));
         Environment.SetEnvironmentVariable(ProgramVariable, _selector);
         return Lab.Up(hosts, engine);
     }

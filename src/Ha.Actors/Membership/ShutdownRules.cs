@@ -48,6 +48,11 @@ public static class ShutdownRules
         var remaining = others.Where(member => present.Contains(member.Name)).Sum(member => member.Votes);
         var total = list.Members.Sum(member => member.Votes);
 
+        if (remaining > 0 && others.TrueForAll(one => one.IsRestricted || !present.Contains(one.Name)))
+        {
+            return $"Without {node}, only a witness would be online, and a witness cannot change the cluster. Start or add another node first, or run 'ha cluster dissolve'.";
+        }
+
         // Exactly half of the votes suffice if all other voters have shut down cleanly.
         var keepsQuorum = remaining * 2 > total || (remaining * 2 == total && !Unclean(cib, present).Any());
         return others.Count == 0 ? "This is the only node, so it cannot leave the cluster. Run 'ha cluster dissolve' instead, which removes the cluster itself."

@@ -185,7 +185,8 @@ internal static class AdoptionMachine
         {
             return DiscardTransfer(
                 step, state, adopting,
-                $"only the witness {state.NameOf(adopting.BaseNode)} has the latest copy, and this node cannot verify it. Start ha on the other nodes. If they are lost, see 'ha cluster recover --help'");
+                $"only the witness {state.NameOf(adopting.BaseNode)} has the latest copy, and this node cannot verify it. "
+                + "Start ha on the other nodes, or copy nodes.conf from a node that is up to date. If they are lost, see 'ha cluster recover --help'");
         }
 
         return Adopt(step, state, adopting, received.After, snapshot, entries);

@@ -34,6 +34,9 @@ namespace Ha.Actors.Replication;
 /// </remarks>
 internal static class CommitMachine
 {
+    /// <summary>The start of the request ID of an epoch's first entry.</summary>
+    public const string StartPrefix = "epoch-";
+
     private static readonly Func<ClusterMessage.Append, object?, LogEntry> s_entryOf = static (message, _) => new(
         message.Index, message.Epoch, message.RequestId, message.Principal, message.Change, ReplicaLog.HashOf(
             new LogHash(message.Before), message.Index, message.Epoch, message.RequestId, message.Principal,
@@ -65,7 +68,7 @@ internal static class CommitMachine
         var start = new CibChange.StartEpoch(
             working.Epoch, members, (state.Quorum?.Nodes ?? []).Select(state.NameOf).ToValueList(),
             state.NameOf(CoordinatorOf(state, working)), working.FenceBasis, ClusterClock.ClockOf(step, state));
-        return AssignIndex(step, next, $"epoch-{working.Epoch}", step.Config.Self, CibCodec.Encode(start));
+        return AssignIndex(step, next, $"{StartPrefix}{working.Epoch}", step.Config.Self, CibCodec.Encode(start));
     }
 
     /// <summary>On the leader, assigns the next log index to a change that a member forwarded. Other nodes ignore the
@@ -366,8 +369,9 @@ internal static class CommitMachine
             });
             if (change is CibChange.CheckDigest || CommitRules.IsDigestDue(step.Config, log))
             {
-                compared = new DigestPoint(
-                    index, CibCodec.Digest(log.Cib), ImmutableSortedDictionary<uint, string>.Empty, log.Cib);
+                var digest = CibCodec.Digest(log.Cib);
+                var signed = RoleChecks.HasRestricted(state) ? LogSignatures.SnapshotOf(log, digest) : null;
+                compared = new DigestPoint(index, digest, ImmutableSortedDictionary<uint, string>.Empty, signed);
                 step.Send(new ClusterMessage.Digest(working.View.Key, working.Epoch, index, compared.Own));
             }
 
@@ -456,7 +460,8 @@ internal static class CommitMachine
             return state;
         }
 
-        var compacted = RoleChecks.HasRestricted(state) ? LogSignatures.Compact(log, state.Compared) : log.Compact();
+        var compacted = RoleChecks.HasRestricted(state)
+            ? LogSignatures.Compact(log, state.Compared?.Snapshot) : log.Compact();
         if (compacted is null)
         {
             return state;

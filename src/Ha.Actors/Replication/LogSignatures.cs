@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Security.Cryptography;
 using System.Text;
 using Ha.InformationBase.Model;
 
@@ -14,6 +15,10 @@ public interface IMemberKeys
     bool IsSignedByFullMember(byte[] data, byte[] signature);
 }
 
+/// <summary>A state to which the log can be compacted once the leader has signed its digest.</summary>
+/// <param name="Digest">The SHA-256 of the index, the CIB and the recent request IDs.</param>
+public sealed record SnapshotCandidate(long Index, Cib Cib, string Digest);
+
 /// <summary>Lets a node verify a log that it receives from a witness, which may hold the only surviving copy of the
 /// latest commits.</summary>
 /// <remarks>
@@ -21,7 +26,7 @@ public interface IMemberKeys
 /// entry's signature therefore covers the whole chain.</para>
 /// <para>The chain does not cover the contents of a snapshot. Each entry therefore also has the leader's latest CIB
 /// digest, and the log is compacted only to an index whose digest is in a committed entry that remains.</para>
-/// <para>Both follow the principal, as "AUTHOR US INDEX:DIGEST US SIGNATURE", where US is ASCII's unit separator. The
+/// <para>Both follow the principal, as "AUTHOR US DIGEST US SIGNATURE", where US is ASCII's unit separator. The
 /// messages and the tables of the log are thus the same with and without them.</para>
 /// </remarks>
 internal static class LogSignatures
@@ -42,17 +47,29 @@ internal static class LogSignatures
         }
 
         var working = (ReplicaPhase.Working)state.Phase;
-        var digest = state.Compared is { } point ? DigestText(point.Index, point.Own) : "";
-        var text = $"{AuthorOf(author)}{Separator}{digest}";
+        var text = $"{AuthorOf(author)}{Separator}{state.Compared?.Snapshot?.Digest}";
         var entry = new LogEntry(working.AssignedIndex + 1, working.Epoch, requestId, text, change, default);
         return $"{text}{Separator}{Base64Url.EncodeToString(keys.Sign(SignedData(working.AssignedHash, entry)))}";
     }
 
+    /// <summary>Returns what a snapshot at the log's commit index would contain.</summary>
+    public static SnapshotCandidate SnapshotOf(ReplicaLog log, string cibDigest)
+    {
+        var writer = new WireWriter().Number(log.CommitIndex).Text(cibDigest);
+        var recent = log.Requests.Where(one => log.CommitIndex - one.Value is >= 0 and < ReplicaLog.RequestWindow);
+        foreach (var (id, index) in recent.OrderBy(one => one.Value))
+        {
+            writer.Number(index).Text(id);
+        }
+
+        return new(log.CommitIndex, log.Cib, Base64Url.EncodeToString(SHA256.HashData(writer.Written)));
+    }
+
     /// <summary>Returns the log compacted as far as a signed digest allows, or null if none allows it.</summary>
-    public static ReplicaLog? Compact(ReplicaLog log, DigestPoint? point)
+    public static ReplicaLog? Compact(ReplicaLog log, SnapshotCandidate? point)
     {
         if (point is null || point.Index <= log.SnapshotIndex || point.Index >= log.CommitIndex
-            || !HasDigest(log.Entries[(int)(log.CommitIndex - log.SnapshotIndex - 1)], point.Index, point.Own))
+            || !HasDigest(log.Entries[(int)(log.CommitIndex - log.SnapshotIndex - 1)], point.Digest))
         {
             return null;
         }
@@ -76,8 +93,19 @@ internal static class LogSignatures
             return false;
         }
 
-        return snapshot is null || (SnapshotCodec.TryDecode(snapshot, out var log, out _)
-            && CibCodec.Digest(log!.Cib) is var digest && entries.Any(one => HasDigest(one, snapshot.Index, digest)));
+        return snapshot is null || IsSignedIn(entries, snapshot);
+    }
+
+    private static bool IsSignedIn(ValueList<LogEntry> entries, LogSnapshot snapshot)
+    {
+        if (!SnapshotCodec.TryDecode(snapshot, out var log, out _)
+            || log!.Requests.Values.Any(index => snapshot.Index - index is < 0 or >= ReplicaLog.RequestWindow))
+        {
+            return false;
+        }
+
+        var digest = SnapshotOf(log, CibCodec.Digest(log.Cib)).Digest;
+        return entries.Any(entry => HasDigest(entry, digest));
     }
 
     private static bool IsSigned(IMemberKeys keys, LogHash before, LogEntry entry) =>
@@ -86,10 +114,8 @@ internal static class LogSignatures
             SignedData(before, entry with { Principal = $"{author}{Separator}{digest}" }),
             Base64Url.DecodeFromChars(signature));
 
-    private static bool HasDigest(LogEntry entry, long index, string digest) =>
-        entry.Principal.Split(Separator) is [_, var text, _] && text == DigestText(index, digest);
-
-    private static string DigestText(long index, string digest) => FormattableString.Invariant($"{index}:{digest}");
+    private static bool HasDigest(LogEntry entry, string digest) =>
+        entry.Principal.Split(Separator) is [_, var text, _] && text == digest;
 
     private static byte[] SignedData(LogHash before, LogEntry entry) => Encoding.ASCII.GetBytes("ha log entry "
         + ReplicaLog.HashOf(before, entry.Index, entry.Epoch, entry.RequestId, entry.Principal, entry.Change.Span).Hex);

@@ -189,8 +189,9 @@ public abstract record ReplicaPhase
 /// <param name="Index">The log index.</param>
 /// <param name="Own">This node's digest.</param>
 /// <param name="Others">The digests that differ from this node's, by node ID.</param>
-/// <param name="Cib">The CIB at that index.</param>
-public sealed record DigestPoint(long Index, string Own, ImmutableSortedDictionary<uint, string> Others, Cib Cib);
+/// <param name="Snapshot">The state at that index, if the cluster has a restricted member.</param>
+public sealed record DigestPoint(
+    long Index, string Own, ImmutableSortedDictionary<uint, string> Others, SnapshotCandidate? Snapshot);
 
 /// <summary>The snapshot chunks and entries of a base transfer received so far.</summary>
 public sealed record TransferProgress(

@@ -57,7 +57,8 @@ internal static class RoleChecks
         var full = FormationChecks.PromisedVoters(promising).FindAll(voter => !IsRestricted(state, voter));
         var hasEqual = full.Exists(voter => VoteChecks.IsAtLeastAsUpToDate(promising.Promises[voter].Log, log));
         var hasAll = state.Nodes.All(one => one.IsRestricted || full.Contains(one.NodeId));
-        return hasEqual || (hasAll && VoteChecks.MayForm(state, full, [])) ? log with { Epoch = 0 } : log;
+        var hasHalf = VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, full));
+        return hasEqual || (hasAll && hasHalf) ? log with { Epoch = 0 } : log;
     }
 
     private static ClusterMessage? AllowedIfRestricted(ReplicaState state, uint sender, ClusterMessage message)
@@ -85,6 +86,7 @@ internal static class RoleChecks
     // A daemon's request IDs are its incarnation and a counter. If another member used the next one first, the real
     // change would be dropped as a duplicate, and reported as committed.
     private static bool IsRequestOfOther(ReplicaState state, uint sender, string requestId) =>
-        state.Phase is ReplicaPhase.Working working && working.Promises.Any(promise =>
-            promise.Key != sender && requestId.StartsWith(promise.Value.Incarnation, StringComparison.Ordinal));
+        requestId.StartsWith(CommitMachine.StartPrefix, StringComparison.Ordinal)
+        || (state.Phase is ReplicaPhase.Working working && working.Promises.Any(promise =>
+            promise.Key != sender && requestId.StartsWith(promise.Value.Incarnation, StringComparison.Ordinal)));
 }

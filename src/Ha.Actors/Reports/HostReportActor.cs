@@ -101,7 +101,7 @@ public sealed class HostReportActor(IActorRef replica, ReplicaConfig config, Sta
     }
 
     private void Publish(string attribute, string? value) => replica.Tell(new ReplicaMessage.Propose(
-        $"{config.Incarnation}-d{_requests++}", config.Self,
+        $"{config.Incarnation}-host{_requests++}", config.Self,
         new CibChange.SetAttribute(config.Self, attribute, value, IsPermanent: false, ""), s_interval));
 
     private sealed record CheckDue;

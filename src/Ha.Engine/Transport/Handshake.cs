@@ -62,14 +62,14 @@ internal static class Handshake
     /// <param name="self">This daemon.</param>
     /// <param name="wanted">The ID of the node that is expected to answer.</param>
     /// <param name="cancel">Cancels the handshake.</param>
-    /// <returns>The daemon that answered, or null if it does not have the key that is listed for it.</returns>
-    public static async Task<LinkMember?> Connect(
+    /// <returns>The daemon that answered, and what it has proved.</returns>
+    public static async Task<(LinkMember Daemon, PeerIdentity Identity)> Connect(
         SslStream stream, PeerTrust trust, LinkMember self, uint wanted, CancellationToken cancel)
     {
         var identity = await Secure(stream, trust, cancel);
         await stream.WriteAsync(EncodeIdentity(self, wanted), cancel);
         var (peer, _) = await ReadIdentity(stream, cancel);
-        return peer.NodeId == wanted ? trust.Accepts(wanted, identity) ? peer : null
+        return peer.NodeId == wanted ? (peer, identity)
             : throw new InvalidDataException($"the node that answered has ID {peer.NodeId}, but nodes.conf lists ID {wanted} for that address; compare nodes.conf on both hosts");
     }
 

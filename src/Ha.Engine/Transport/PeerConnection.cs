@@ -229,17 +229,19 @@ internal sealed class PeerConnection(
         await socket.ConnectAsync(address, limit.Token);
         limit.CancelAfter(Handshake.TimeoutAmong(settings.Peers.Count));
         await using var stream = new SslStream(new NetworkStream(socket));
-        var answered = await Handshake.Connect(stream, settings.Trust, settings.Self, peer.Node, limit.Token);
-        (_lastWarning, _hasUnlistedKey, _isRefused) = ("", answered is null, false);
+        var (daemon, identity) = await Handshake.Connect(stream, settings.Trust, settings.Self, peer.Node, limit.Token);
+        var isListed = settings.Trust.Accepts(peer.Node, identity);
+        (_lastWarning, _hasUnlistedKey, _isRefused) = ("", !isListed, false);
         SetOtherKey(address, false);
-        if (answered is not { } daemon)
+        if (!isListed)
         {
             return false;
         }
 
         connectedPeers.Open(daemon);
         var (isClosedByPeer, isOrderly) = (false, false);
-        using var path = new SendQueue(address, CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        var mayStayOpen = settings.Trust.Watch(peer.Node, identity, settings.Self.NodeId < peer.Node);
+        using var path = new SendQueue(address, mayStayOpen, CancellationTokenSource.CreateLinkedTokenSource(cancel));
         try
         {
             lock (_gate)
@@ -252,7 +254,7 @@ internal sealed class PeerConnection(
                 }
             }
 
-            var listening = Listen(stream, daemon, path.Cancel);
+            var listening = Listen(stream, daemon, mayStayOpen, path.Cancel);
             var first = await Task.WhenAny(path.Write(stream), listening);
 
             // A write can fail inside Send, which holds the lock, so the cleanup must run on another thread.
@@ -277,12 +279,15 @@ internal sealed class PeerConnection(
 
     // Reads from an outbound connection to detect when it closes. A peer sends only one message on such a connection:
     // its node list, if this node is not in that list.
-    private Task Listen(SslStream stream, LinkMember daemon, CancellationToken cancel)
+    private Task Listen(SslStream stream, LinkMember daemon, Func<bool> mayStayOpen, CancellationToken cancel)
     {
         void OnRefusal(long _, ReadOnlyMemory<byte> message)
         {
             _isRefused = true;
-            events.OnMessage(daemon, message);
+            if (mayStayOpen())
+            {
+                events.OnMessage(daemon, message);
+            }
         }
 
         return Frames.Read(stream, OnRefusal, cancel);
@@ -311,7 +316,8 @@ internal sealed class PeerConnection(
         }
     }
 
-    private sealed class SendQueue(IPEndPoint address, CancellationTokenSource ended) : IDisposable
+    private sealed class SendQueue(IPEndPoint address, Func<bool> mayStayOpen, CancellationTokenSource ended)
+        : IDisposable
     {
         // The sender writes to the non-blocking socket itself. Waking another thread would cost more than the write.
         private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
@@ -325,7 +331,7 @@ internal sealed class PeerConnection(
 
         public void Add(byte[] frame)
         {
-            if (Interlocked.Add(ref _waiting, frame.Length) > MaxBacklogBytes)
+            if (Interlocked.Add(ref _waiting, frame.Length) > MaxBacklogBytes || !mayStayOpen())
             {
                 End();
                 return;

@@ -150,7 +150,8 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                 isWaiting = false;
                 slots.Release();
                 OnPeerConnected(daemon.NodeId);
-                await Read(stream, daemon, settings.Trust.Watch(daemon.NodeId, identity, settings.Self.NodeId), cancel);
+                var mayStayOpen = settings.Trust.Watch(daemon.NodeId, identity, daemon.NodeId < settings.Self.NodeId);
+                await Read(stream, daemon, mayStayOpen, cancel);
             }
             catch (Exception e) when (e is AuthenticationException or InvalidDataException)
             {

@@ -27,12 +27,13 @@ internal sealed class PeerTrust(ClusterKey key, Func<NodeList> nodes)
     public bool Accepts(uint node, PeerIdentity peer) => nodes() is var list && list.Find(node) is { } listed
         && (!list.HasKeys || (listed.Key.Length > 0 && listed.Key == peer.NodeKey));
 
-    /// <summary>Returns a test of whether an inbound connection may stay open. It fails once the node has been removed,
+    /// <summary>Returns a test of whether a connection may stay open. It fails once the node has been removed,
     /// or once its key or the cluster key has been replaced.</summary>
-    public Func<bool> Watch(uint node, PeerIdentity peer, uint self)
+    /// <param name="isFromLowerId">True if the node with the lower ID opened the connection.</param>
+    public Func<bool> Watch(uint node, PeerIdentity peer, bool isFromLowerId)
     {
         // The two directions reconnect in turn. A peer that saw all connections close would count this daemon as ended.
-        var delay = s_reconnectStep * (node < self ? 1 : 2);
+        var delay = s_reconnectStep * (isFromLowerId ? 1 : 2);
         var firstKey = peer.NodeKey;
         return () =>
         {

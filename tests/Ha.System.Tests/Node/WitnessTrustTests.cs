@@ -74,6 +74,25 @@ public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
         Assert.Equal(["start n1 first"], _cluster.Operations);
     }
 
+    [Fact]
+    public async Task Former_nodes_stay_out_after_a_recovery_on_the_witness()
+    {
+        Array.ForEach(["n1", "n2", "n3"], _cluster.Kill);
+        await _cluster.Ok("n3", "cluster recover n1 n2 --yes");
+        _cluster.Start("n3");
+        await _cluster.WaitForVoters("n3", 1);
+        _cluster.Start("n1");
+        Eventually.True(() => Journal("n1").Contains("n3 reports that this node (n1) was removed", StringComparison.Ordinal));
+
+        await _cluster.Ok("n2", "cluster leave --yes");
+        var token = (await _cluster.Ok("n3", "node add n2=127.0.0.2"))["invited"]![0]!["token"];
+        await _cluster.Ok("n2", $"cluster join {token}");
+        _cluster.Start("n2");
+        Eventually.True(() => new PeerClient(SettingsOf("n2")).IsRestricted("n3"));
+        await _cluster.WaitForVoters("n2", 2);
+        Assert.Contains("only a witness", $"{(await _cluster.Run("n2", "cluster leave --yes")).Reply}", StringComparison.Ordinal);
+    }
+
     private string Journal(string node) => File.ReadAllText($"{_cluster.Root}/{node}/journal");
 
     private NodeSettings SettingsOf(string node) =>

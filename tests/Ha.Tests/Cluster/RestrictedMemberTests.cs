@@ -42,6 +42,7 @@ public sealed class RestrictedMemberTests
     {
         var report = new CibChange.ReportNode("n1", _world[1].Config.Incarnation, [], 0, 0);
         _world.Propose(1, "own", report);
+        _world.Propose(1, "epoch-9", report);
         _world.Propose(1, $"{_world[2].Config.Incarnation}-c1", report);
         Settle();
         var last = _world[2].State.Log.Committed().Last();

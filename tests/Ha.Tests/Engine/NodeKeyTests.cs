@@ -44,7 +44,8 @@ public sealed class NodeKeyTests : IDisposable
     public void A_connection_ends_when_its_node_is_removed_or_gets_another_key()
     {
         var trust = new PeerTrust(_keys[0], () => _list);
-        var (second, third) = (trust.Watch(2, IdentityOf(_keys[1])!, 1), trust.Watch(3, IdentityOf(_keys[2])!, 1));
+        var second = trust.Watch(2, IdentityOf(_keys[1])!, isFromLowerId: false);
+        var third = trust.Watch(3, IdentityOf(_keys[2])!, isFromLowerId: true);
         Assert.True(second() && third());
         _list = _list with { Nodes = [_list.Nodes[0], _list.Nodes[1] with { Key = _keys[2].PublicNodeKey }] };
         Assert.False(second() || third());
@@ -68,7 +69,8 @@ public sealed class NodeKeyTests : IDisposable
         relays.ForEach(relay => relay.Incoming(_list, new LinkEvent.RingChanged(new RingId(3, 1), [])));
         var (first, payload) = (new LinkMember(1, 7), new byte[] { 1, 2, 3 });
         byte[]? Deliver(ReadOnlyMemory<byte> bytes) =>
-            (relays[1].Incoming(_list, new LinkEvent.Delivered(first, bytes)) as LinkEvent.Delivered)?.Message.ToArray();
+            (relays[1].Incoming(_list, new LinkEvent.Delivered(first, bytes)) as LinkEvent.Delivered)
+                ?.Message.ToArray();
         var signed = relays[0].Outgoing(_list, first, payload);
 
         Assert.Null(Deliver(payload));

@@ -16,11 +16,12 @@
   ignore_unreachable: "{{ hacluster_patch_reboot | bool }}"
   throttle: 1
   register: hacluster_patched
+  when: not hacluster_witness | bool
 
 - name: Show what the patch would do
   ansible.builtin.debug:
     msg: "{{ hacluster_patched.stdout_lines + hacluster_patched.stderr_lines }}"
-  when: ansible_check_mode
+  when: ansible_check_mode and not hacluster_witness | bool
 
 - name: Wait until the host is back
   ansible.builtin.wait_for_connection:
@@ -37,3 +38,20 @@
   retries: 360
   delay: 5
   when: not ansible_check_mode and hacluster_patch_hosts | difference(ansible_play_batch) | length == 0
+
+# A witness may not take the cluster's patch lock, so it waits until the other hosts are done.
+- name: Patch the witness
+  when:
+    - hacluster_witness | bool and not ansible_check_mode
+    - hacluster_patch_hosts | difference(ansible_play_batch) | length == 0
+  throttle: 1
+  block:
+    - name: Run the patch command
+      ansible.builtin.command:
+        argv: "{{ hacluster_patch_command }}"
+      changed_when: true
+
+    - name: Reboot the witness
+      ansible.builtin.reboot:
+        test_command: ha status --exit-code
+      when: hacluster_patch_reboot | bool
