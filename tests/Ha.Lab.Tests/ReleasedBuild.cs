@@ -66,11 +66,13 @@ public enum Build
     Current,
 }
 
-/// <summary>A test that is skipped if the released build is not available.</summary>
+/// <summary>One row with the released commit, which is skipped if its build is not available.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class FactWithReleasedBuildAttribute : FactAttribute
+internal sealed class FromReleaseAttribute : DataAttribute
 {
-    public FactWithReleasedBuildAttribute() => Skip = ReleasedBuild.WhyMissing();
+    public FromReleaseAttribute() => Skip = ReleasedBuild.WhyMissing();
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[ReleasedBuild.Commit]];
 }
 
 /// <summary>One row for each <see cref="Build"/>. The rows are skipped if the released build is not available.

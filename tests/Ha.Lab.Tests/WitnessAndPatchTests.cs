@@ -16,11 +16,11 @@ public sealed class WitnessAndPatchTests
     [Fact, Requires(Need.Lab, Need.ManualHosts)]
     public void Three_hosts_that_are_patched_together_reboot_in_turn() => Play("patchday", []);
 
-    [FactWithReleasedBuild, Requires(Need.Lab, Need.ManualHosts)]
-    public void The_previous_release_with_a_witness_upgrades_and_converts_its_keys_under_load()
+    [Theory, FromRelease, Requires(Need.Lab, Need.ManualHosts)]
+    public void The_previous_release_with_a_witness_upgrades_and_converts_its_keys_under_load(string commit)
     {
         var (code, output) = Lab.Script("convert", ["--name", Lab.NewPrefix(), $"{ReleasedBuild.Prepare()}/ha.deb"]);
-        Assert.True(code == 0, output);
+        Assert.True(code == 0, $"from {commit}: {output}");
     }
 
     // Other tests share this machine's cores, so a slow host must not count as failed.

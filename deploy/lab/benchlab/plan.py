@@ -18,7 +18,8 @@ class Series:
     events: tuple[str, ...]
     # lost-after, corosync's token, Patroni's ttl, Sentinel's down-after or the VRRP interval. 0 means the defaults.
     timeout_ms: int = 0
-    # The outages consist of long timeouts, so other such series may run at the same time.
+    # The outages consist of long timeouts, so other such series may run at the same time. Recovery that needs
+    # much CPU, as with PAF, takes several times as long beside other labs.
     may_overlap: bool = False
 
     @property
@@ -39,11 +40,13 @@ SERIES = (
     # corosync's consensus timeout is 1.2 times its token timeout, and follows it.
     Series("service", "ha", EVENTS, 2200),
     Series("service", "pacemaker", EVENTS, 1000),
+    Series("service", "pacemaker", HOST_FAILURES),
     Series("service", "pacemaker", ("killed", "move")),
     Series("postgresql", "ha", EVENTS),
     # Patroni renews its lease once in each loop, so a pause of ttl minus loop_wait never lets the lease expire.
     Series("postgresql", "ha", ("off", "killed", "move"), 19000),
     Series("postgresql", "patroni", ("killed", "move"), 20000),
+    Series("postgresql", "pacemaker", FAILURES),
     Series("postgresql", "pacemaker", ("move",)),
     Series("redis", "ha", FAILURES),
     Series("mariadb", "ha", FAILURES),
@@ -59,12 +62,10 @@ SERIES = (
     Series("postgresql", "patroni", EVENTS, may_overlap=True),
     Series("redis", "pacemaker", FAILURES, may_overlap=True),
     Series("redis", "sentinel", FAILURES, may_overlap=True),
-    Series("postgresql", "pacemaker", FAILURES, may_overlap=True),
     Series("mariadb", "pacemaker", ("off",), may_overlap=True),
     Series("mariadb", "pacemaker", ("hung",), may_overlap=True),
     Series("postgresql", "patroni", HOST_FAILURES, 20000, may_overlap=True),
     Series("redis", "sentinel", FAILURES, 8000, may_overlap=True),
-    Series("service", "pacemaker", HOST_FAILURES, may_overlap=True),
     Series("postgresql", "ha", ("hung",), 19000, may_overlap=True),
 )
 

@@ -253,19 +253,17 @@ internal sealed class EventLog
                 : [New("config", text + ReasonSuffix(set.Reason)) with { Code = $"procedure-{next.State}", Node = next.Node, Resource = next.Resource }];
         }
 
-        if (WebRecords.HoldsTokens(set.Name) && set.Reason.Length > 0)
-        {
-            return [New("config", $"{principal} {set.Reason}")];
-        }
-
-        if (set is { Name: ClockCorrection.Option, Value: not null })
-        {
-            return [New("config", $"{principal} corrected the cluster clock{ReasonSuffix(set.Reason)}")];
-        }
-
-        // Only an administrator's repair has a reason.
-        return set.Reason.Length == 0 ? [] : [New("config", $"{principal} changed the record {set.Name}{ReasonSuffix(set.Reason)}")];
+        return ActionOf(set) is { } action ? [New("config", $"{principal} {action}")] : [];
     }
+
+    // Only an administrator's change of a record has a reason.
+    private static string? ActionOf(CibChange.SetProperty set) => set switch
+    {
+        { Name: ClockCorrection.Option, Value: not null } => $"corrected the cluster clock{ReasonSuffix(set.Reason)}",
+        { Reason: "" } => null,
+        _ when WebRecords.HoldsTokens(set.Name) => set.Reason,
+        _ => $"changed the record {set.Name}{ReasonSuffix(set.Reason)}",
+    };
 
     private static string? TextOf(string principal, Procedure? before, Procedure next) => next switch
     {
