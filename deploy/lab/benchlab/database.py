@@ -89,7 +89,9 @@ class DatabaseTrial(ClusterTrial):
 
     def _tail_seconds(self) -> float:
         """Returns how long the clients continue after a promotion. Commits can still wait for a standby then."""
-        return 8 if self.series.may_overlap else 1.5 if self.series.is_ours else 3
+        if self.series.may_overlap or isinstance(self.stack, AdvisedPaf):
+            return 8
+        return 1.5 if self.series.is_ours else 3
 
     def _prepare(self, kind: type[Stack]) -> str:
         """Returns the primary of a healthy cluster."""
