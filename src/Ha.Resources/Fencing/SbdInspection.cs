@@ -56,7 +56,7 @@ internal static class SbdInspection
         {
             yield return new HostFinding(
                 "HA2179", $"{problem}, so this node cannot be fenced and starts no resources",
-                "add the disks to SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd, then run 'systemctl enable sbd' and reboot");
+                "add the disks to SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd, enable sbd.service if it is disabled, and reboot");
         }
 
         if (daemon?.HasWatchdog(host) is false)
