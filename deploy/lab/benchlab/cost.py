@@ -12,7 +12,7 @@ from benchlab.cluster import ClusterTrial
 from benchlab.results import Figures
 
 IDLE_SECONDS = 5
-# The ha daemon releases the memory of its startup after 45 s (MallocTrim).
+# The ha daemon releases the memory of its startup after 45 s (MemoryTrim).
 STARTUP_SECONDS = 50
 
 

@@ -67,7 +67,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly SystemdAgent _systemd;
     private readonly ResourceCgroups _cgroups;
     private readonly AddressWatch _addresses;
-    private readonly ITimer _mallocTrimTimer = MallocTrim.Start(TimeProvider.System);
+    private readonly ITimer _memoryTrimTimer = MemoryTrim.Start(TimeProvider.System);
     private readonly HistoryRecorder _history;
     private readonly ConnectionTracker _clients;
     private readonly AlertReceivers _receivers;
@@ -259,7 +259,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        await _mallocTrimTimer.DisposeAsync();
+        await _memoryTrimTimer.DisposeAsync();
         await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         if (_webUi is not null)
         {
