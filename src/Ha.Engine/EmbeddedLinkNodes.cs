@@ -28,23 +28,14 @@ public sealed partial class EmbeddedLink
             return;
         }
 
-        var list = edited.WithKeysOf(_list);
-        var followsOthers = !_list.IsFullMember(state.Self.NodeId) && state.Mutual.Count > 1 && list.Port == _list.Port;
-        if (list.Revision < _list.Revision)
+        var (list, rewritesFile, warning) =
+            NodeListRules.AfterEdit(_list, edited, state.Self.NodeId, hasPeers: state.Mutual.Count > 1);
+        if (warning is not null)
         {
-            OnWarning($"nodes.conf was changed to an older revision of the node list (revision {list.Revision}). The ha daemon is overwriting the file with the list in use (revision {_list.Revision}).");
-            SaveNodeList(_list);
+            OnWarning(warning);
         }
-        else if (list.Revision > _list.Revision && followsOthers)
-        {
-            OnWarning("The change to nodes.conf is undone, because this node is a witness. Edit the file on another node.");
-            SaveNodeList(_list);
-        }
-        else if (list.Revision == _list.Revision && list != _list)
-        {
-            OnWarning("The change to nodes.conf is ignored, because the 'revision' number in the file was not increased. Increase it to apply the change.");
-        }
-        else if (list != edited)
+
+        if (rewritesFile)
         {
             SaveNodeList(list);
         }
@@ -62,15 +53,12 @@ public sealed partial class EmbeddedLink
         {
             _listedBy.Add(witness.Id);
         }
-        else if (list.Revision > _list.Revision && !_listedBy.Contains(witness.Id) && IsRecovered(list, witness))
+        else if (!_listedBy.Contains(witness.Id) && NodeListRules.IsRecovered(_list, list, witness.Id))
         {
             _haltReason = $"the witness {witness.Name} reports that this node ({self}) was removed from the cluster, as 'ha cluster recover' does. "
                 + $"If that is right, run 'ha cluster leave' here. Otherwise, stop ha on {witness.Name}, and restart ha here";
         }
     }
-
-    private bool IsRecovered(NodeList list, EngineNode survivor) =>
-        _list.Nodes.All(node => node.Id == survivor.Id || list.Find(node.Id) is null);
 
     // Every node does this for itself, so the revision stays. It must not grow on a node whose list is out of date.
     private void AdoptLostAfter()
@@ -125,17 +113,9 @@ public sealed partial class EmbeddedLink
         {
             OnListOfWitness(sender, list, state.Self.NodeId);
         }
-        else if (list.Revision > _list.Revision)
+        else if (NodeListRules.AfterListOfPeer(_list, list, state.Self.NodeId, self) is { } adopted)
         {
-            // This node was removed, and another was added under its name. It must not take over that node's ID.
-            var isReplaced = list.Nodes.Any(node => node.Name == self && node.Id != state.Self.NodeId);
-            SaveNodeList(isReplaced
-                ? _list with { Nodes = _list.Nodes.Where(node => node.Name != self).ToValueList() }
-                : list.WithKeysOf(_list));
-        }
-        else if (!_list.HasKeys && _list.WithKeysOf(list) is { HasKeys: true } converted)
-        {
-            SaveNodeList(converted);
+            SaveNodeList(adopted);
         }
 
         return state;

@@ -23,25 +23,35 @@ internal sealed record JoinStanding(NodeList? JoinedList, bool NeedsKeys)
             return s_unrelated;
         }
 
-        // A node that was replaced while it was down still has the name and the keys.
         var answers = await peers.AskAll(new HostRequest(HostRequestKind.Ping), cancel);
-        if (answers.Any(answer => answer.State == HostAnswer.NotMember))
+        using var key = EngineFiles.Of(settings).ReadKey(out _);
+        return Judge(list, token, key?.PublicKey, [.. answers.Select(answer => answer.State)]);
+    }
+
+    /// <summary>Judges a host that has the token's name and is in its own node list.</summary>
+    /// <param name="list">The host's node list.</param>
+    /// <param name="token">The join token.</param>
+    /// <param name="key">The public half of the host's cluster key, or null if its keys cannot be read.</param>
+    /// <param name="answers">The <see cref="HostAnswer.State"/> of each listed node, after a ping.</param>
+    public static JoinStanding Judge(NodeList list, JoinToken token, byte[]? key, string[] answers)
+    {
+        // A node that was replaced while it was down still has the name and the keys.
+        if (answers.Contains(HostAnswer.NotMember))
         {
             return s_unrelated;
         }
 
-        using var key = EngineFiles.Of(settings).ReadKey(out _);
         bool IsIssuer(byte[] shown) => JoinToken.FingerprintOf(shown).AsSpan().SequenceEqual(token.Fingerprint);
-        var isOwnCluster = (key is not null && IsIssuer(key.PublicKey))
+        var isOwnCluster = (key is not null && IsIssuer(key))
             || list.Nodes.Any(node => node.Key.Length > 0 && IsIssuer(NodeKey.BytesOf(node.Key)));
         var isIssuerListed = token.Endpoints.Any(at => list.Nodes.Any(node => node.Addresses.Contains(at.Address)));
-        if (key is null || answers.Any(answer => answer.State == HostAnswer.KeyRefused))
+        if (key is null || answers.Contains(HostAnswer.KeyRefused))
         {
             return new JoinStanding(null, NeedsKeys: isOwnCluster || (!list.HasKeys && isIssuerListed));
         }
 
         // If no node answers, this host may have a cluster key from before a rotation.
-        if (isOwnCluster && !IsIssuer(key.PublicKey) && answers.All(answer => answer.State != HostAnswer.Ok))
+        if (isOwnCluster && !IsIssuer(key) && !answers.Contains(HostAnswer.Ok))
         {
             return new JoinStanding(null, NeedsKeys: true);
         }
