@@ -18,10 +18,14 @@ public static class NodeKeyRules
         && PublishedBy(cib, self) != key
             ? new CibChange.SetAttribute(self, Attribute, key, IsPermanent: false, "") : null;
 
+    /// <summary>Returns the members whose keys the conversion still needs.</summary>
+    public static List<string> Awaited(Cib cib, MemberList list) => list.HasKeys
+        ? [] : [.. list.Members.Select(member => member.Name).Where(name => PublishedBy(cib, name).Length == 0)];
+
     /// <summary>Returns the change that converts the cluster, or null if none is due.</summary>
     public static CibChange? Conversion(Cib cib, MemberList list)
     {
-        if (list.HasKeys || list.Members.Any(member => PublishedBy(cib, member.Name).Length == 0))
+        if (list.HasKeys || Awaited(cib, list).Count > 0)
         {
             return null;
         }

@@ -12,6 +12,8 @@ internal static class MemberConditions
     public static readonly ConditionKind NotJoined = new("node-not-joined", Severity.Warning);
     public static readonly ConditionKind NotListed = new("node-not-listed", Severity.Warning);
 
+    public static readonly ConditionKind KeysPending = new("node-keys-pending", Severity.Info);
+
     public static IEnumerable<Condition> Of(HealthInput input) => OfflineWitnesses(input.View).Concat(
         MemberList.Of(input.Cib.Configuration) is { } list ? OfList(input.View, list) : WithoutList(input.View));
 
@@ -41,7 +43,22 @@ internal static class MemberConditions
                node.Name,
                $"{node.Name} is in the cluster configuration but not in the node list (nodes.conf), so it can never join. To keep {node.Name}, add it to that list with 'ha node add {node.Name}=ADDRESS'.",
                $"ha node remove {node.Name}  (run this instead to remove {node.Name} from the configuration)"),
+        .. PendingKeys(view.Cib, list),
     ];
+
+    private static IEnumerable<Condition> PendingKeys(Cib cib, MemberList list)
+    {
+        // While no member has published a key, the daemons are starting or the engine has no node keys.
+        var awaited = NodeKeyRules.Awaited(cib, list);
+        if (awaited.Count > 0 && awaited.Count < list.Members.Count)
+        {
+            yield return KeysPending.Of(
+                "",
+                "The nodes do not use their own keys yet, so the cluster key gives full control, also to a witness or "
+                + $"a removed node. The cluster is waiting for {string.Join(", ", awaited)}.",
+                "Bring every member online with version 1.0 or later. The cluster then converts by itself.");
+        }
+    }
 
     // No member list is committed while the configured votes belong to nodes that do not exist.
     private static IEnumerable<Condition> WithoutList(ReplicaView view)

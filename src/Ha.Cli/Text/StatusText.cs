@@ -60,7 +60,8 @@ internal static class StatusText
         foreach (var node in status.Nodes)
         {
             var state = node.State + (node.Coordinator ? " *" : "");
-            var note = string.Join("; ", new[] { node.Coordinator ? "* coordinator" : "", node.Note }.Where(part => part.Length > 0));
+            string[] notes = [node.Coordinator ? "* coordinator" : "", node.Note, VersionNote(status, node)];
+            var note = string.Join("; ", notes.Where(part => part.Length > 0));
             text.Append($"{SymbolOf(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,9}  {note}".TrimEnd()).Append('\n');
         }
 
@@ -175,4 +176,9 @@ internal static class StatusText
         "DEGRADED" => $"\e[1;33m{state}\e[0m",
         _ => $"\e[1;31m{state}\e[0m",
     };
+
+    // During a rolling upgrade, the daemon puts the version into the note only if that is otherwise empty.
+    private static string VersionNote(StatusReply status, NodeReply node) =>
+        node.Version is { Length: > 0 } own && !node.Note.Contains(own, StringComparison.Ordinal)
+        && status.Nodes.Any(other => other.Version is { Length: > 0 } && other.Version != own) ? $"runs ha {own}" : "";
 }

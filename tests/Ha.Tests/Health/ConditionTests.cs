@@ -1,4 +1,5 @@
 using System.Reflection;
+using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Api;
 using Ha.Api.Health;
@@ -74,6 +75,7 @@ public sealed class ConditionTests
         ["database-writes-blocked/db"] = new(LoseReplication, world => world.Do("transient n2 postgresql-lag-db 0")),
         ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
+        ["node-keys-pending"] = new(AwaitKeys, world => world.Do($"transient n3 {NodeKeyRules.Attribute} c")),
         ["node-not-listed/n3"] = Option(MemberList.Option, Members(2)),
         ["balancer-down/lb/n2"] = Report(state: "failing"),
         ["server-failing/lb/a"] = Report(state: "failing"),
@@ -247,6 +249,12 @@ public sealed class ConditionTests
     {
         world.Configure("fencing.disk { agent = fence_scsi, params.devices = /dev/sdb }, cluster.properties.fencing-watchdog-timeout = 30s");
         world.Do($"transient n3 {UnfencingReport.Attribute} failed {UnfencingReport.Of(world.Cib, "n3").Digest} no such disk");
+    }
+
+    private static void AwaitKeys(HealthWorld world)
+    {
+        Option(MemberList.Option, Members(3)).Raise(world);
+        world.Do($"transient n1 {NodeKeyRules.Attribute} a; transient n2 {NodeKeyRules.Attribute} b");
     }
 
     private static string Members(int count) => new MemberList(
