@@ -12,10 +12,11 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
 {
     // Denials are rate-limited, because a rejected client can retry in a tight loop.
     private static readonly TimeSpan s_denialLogInterval = TimeSpan.FromMinutes(1);
+    private const int MaxDenialsPerInterval = 20;
     private const int MaxTrackedPrincipals = 1024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, (long At, int More)> _refused = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long At, int Count)> _refused = new(StringComparer.Ordinal);
 
     /// <summary>A log that discards everything.</summary>
     public static AccessLog None { get; } = new((_, _) => { }, TimeProvider.System);
@@ -35,26 +36,30 @@ internal sealed class AccessLog(Action<LogLevel, string> log, TimeProvider time)
     public void LogAction(string principal, string action) =>
         log(LogLevel.InfoLevel, PlainText.Line($"{principal} requested: {action}"));
 
-    /// <summary>Logs a denial, at most once a minute for each user. The message includes the number of denials
-    /// suppressed since the previous one.</summary>
+    /// <summary>Logs a denial, at most 20 a minute for each user. The next one that is logged includes the number of
+    /// those that were not.</summary>
     public void LogDenial(string principal, string text)
     {
         var more = 0;
         lock (_gate)
         {
-            if (_refused.TryGetValue(principal, out var last) && time.GetElapsedTime(last.At) < s_denialLogInterval)
+            if (!_refused.TryGetValue(principal, out var window)
+                || time.GetElapsedTime(window.At) >= s_denialLogInterval)
             {
-                _refused[principal] = last with { More = last.More + 1 };
-                return;
+                more = Math.Max(0, window.Count - MaxDenialsPerInterval);
+                window = (time.GetTimestamp(), 0);
             }
 
-            more = last.More;
             if (_refused.Count >= MaxTrackedPrincipals)
             {
                 _refused.Clear();
             }
 
-            _refused[principal] = (time.GetTimestamp(), 0);
+            _refused[principal] = window with { Count = window.Count + 1 };
+            if (window.Count >= MaxDenialsPerInterval)
+            {
+                return;
+            }
         }
 
         log(

@@ -12,6 +12,7 @@ using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
+using Ha.Node.Events;
 using Ha.Policy;
 using Ha.Policy.Live;
 using Microsoft.AspNetCore.Http;
@@ -23,6 +24,8 @@ namespace Ha.Node.Api;
 /// therefore never enters the replicated log.</summary>
 internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog log)
 {
+    private const int MaxLoggedLength = 300;
+
     /// <summary>The cluster time in Unix seconds.</summary>
     public long Now => now();
 
@@ -53,7 +56,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        if (await IsRefused(context, AccessRoles.RequiredFor(change!)))
+        if (await IsRefused(context, AccessRoles.RequiredFor(change!), change))
         {
             return;
         }
@@ -62,9 +65,9 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     }
 
     /// <summary>Responds with 403 and returns true if the caller lacks the required role.</summary>
-    public async Task<bool> IsRefused(HttpContext context, AccessRole needed)
+    public async Task<bool> IsRefused(HttpContext context, AccessRole needed, CibChange? change = null)
     {
-        if (Refusal(context, needed) is not { } refusal)
+        if (Refusal(context, needed, change) is not { } refusal)
         {
             return false;
         }
@@ -87,14 +90,16 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
     /// <summary>Returns and logs the denial message if the caller lacks the required role; otherwise returns
     /// null.</summary>
-    public string? Refusal(HttpContext context, AccessRole needed)
+    public string? Refusal(HttpContext context, AccessRole needed, CibChange? change = null)
     {
         var principal = ApiServer.PrincipalOf(context);
         var refusal = AccessRoles.Refusal(
             principal, ApiServer.RoleOf(context, node.View.Cib.Configuration), needed);
         if (refusal is not null)
         {
-            log.LogDenial(principal, $"refused: {refusal}");
+            var request = change is null
+                ? $"{context.Request.Method} {context.Request.Path}" : EventLog.Describe(principal, change);
+            log.LogDenial(principal, $"refused: {refusal} ({request[..Math.Min(request.Length, MaxLoggedLength)]})");
         }
 
         return refusal;

@@ -74,19 +74,19 @@ public sealed class AuditTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_is_turned_away_is_in_the_journal_once_a_minute()
+    public async Task Whoever_is_turned_away_is_in_the_journal_up_to_20_times_a_minute()
     {
         var log = new AccessLog(Write, TimeProvider.System);
         await using var node = await TestNode.Start(
             new SocketAuthorizer(new HostAccounts(_ => null, _ => null), ownUserId: -1, log), log);
         File.SetUnixFileMode(node.Socket, (UnixFileMode)Convert.ToInt32("666", 8));
-        for (var time = 0; time < 20; time++)
+        for (var time = 0; time < 30; time++)
         {
             using var socket = ConnectAsStranger(node.Socket, out _);
             Assert.StartsWith("HTTP/1.1 403 ", await ReadAll(socket), StringComparison.Ordinal);
         }
 
-        Assert.Single(_lines, line => line.Contains("may not use the ha daemon", StringComparison.Ordinal));
+        Assert.Equal(20, _lines.Count(line => line.Contains("may not use the ha daemon", StringComparison.Ordinal)));
     }
 
     [Fact]
