@@ -179,7 +179,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         if (list.Nodes.FirstOrDefault(node => node.Name == self) is not { } own)
         {
             return $"this host's node name '{self}' is not in nodes.conf, which lists {string.Join(", ", list.Nodes.Select(node => node.Name))}; "
-                + $"run 'ha node add {self}=ADDRESS' on a cluster node, or correct the name in node.conf. If this host was removed or replaced, run 'ha cluster leave' on it";
+                + $"if the name is wrong, correct it in node.conf. Otherwise run 'ha cluster leave' here. To add the host again, then run 'ha node add {self}=ADDRESS' on a cluster node";
         }
 
         if (!list.HasKeys && files.CreateNodeKey() is { Length: > 0 } unwritten && !_hasKeyWarning)
@@ -194,6 +194,11 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             return error;
         }
 
+        if (WhyRetired(key) is { } retired)
+        {
+            return retired;
+        }
+
         // Use a random process ID, so that peers treat each start of the engine as a new member.
         var member = new LinkMember(own.Id, BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(4)));
         SetNodeList(list);
@@ -202,7 +207,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             OnWarning(missing);
         }
 
-        _key = key;
+        (_key, _keyRetiredBy) = (key, 0);
         _mesh = new TlsMesh(MeshOf(member, key), new MeshEventHandler(this));
         try
         {
@@ -256,9 +261,10 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
             }
 
             _taken.Clear();
-            if (_haltReason is not null)
+            NoteRetirement(key);
+            if ((_haltReason ?? WhyRetired(key)) is { } reason)
             {
-                return _haltReason;
+                return reason;
             }
 
             AdoptCommitted();

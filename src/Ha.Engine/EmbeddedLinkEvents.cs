@@ -38,6 +38,8 @@ public sealed partial class EmbeddedLink
 
         public void OnPeerDisconnected(LinkMember daemon) => link._membership?.OnPeerDisconnected(daemon);
 
+        public void OnKeyRetired(uint node) => Volatile.Write(ref link._keyRetiredBy, node);
+
         public void OnWarning(string text) => link.OnWarning(text);
     }
 }

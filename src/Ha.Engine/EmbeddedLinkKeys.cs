@@ -9,6 +9,12 @@ public sealed partial class EmbeddedLink : IMemberKeys
 {
     private ClusterKey? _key;
 
+    // The ID of a node that has just proved that the cluster key is retired, or 0.
+    private uint _keyRetiredBy;
+
+    // The engine stays off while the key file has this public key.
+    private (byte[] Key, string Reporter)? _retiredKey;
+
     /// <inheritdoc/>
     public string PublicKey => _key?.PublicNodeKey ?? "";
 
@@ -45,6 +51,22 @@ public sealed partial class EmbeddedLink : IMemberKeys
     /// <inheritdoc/>
     public bool IsSignedByFullMember(byte[] data, byte[] signature) =>
         _list.Nodes.Any(node => !node.IsRestricted && NodeKey.HasSigned(node.Key, data, signature));
+
+    // A witness has the current key, and could forge the proof. So the rule of OnListOfWitness applies here too.
+    private void NoteRetirement(ClusterKey key)
+    {
+        if (_list.Find(Interlocked.Exchange(ref _keyRetiredBy, 0)) is { } node
+            && !(node.IsRestricted && _listedBy.Contains(node.Id)))
+        {
+            _retiredKey = (key.PublicKey, node.Name);
+        }
+    }
+
+    private string? WhyRetired(ClusterKey key) =>
+        _retiredKey is var (retired, node) && retired.AsSpan().SequenceEqual(key.PublicKey)
+            ? $"{node} reports that the cluster key was rotated without this node ({self}). If this node was removed, as 'ha cluster recover' does, run 'ha cluster leave' here. "
+                + $"If 'ha status' on {node} still lists it, copy /etc/ha/cluster.key from there"
+            : null;
 
     private IEnumerable<PeerProblem> OwnKeyProblems(uint id) => _list.HasKeys && _list.Find(id)?.Key != PublicKey
         ? [new PeerProblem(self, PeerProblemKind.KeyMismatch, LinkProblems.UnlistedKey(self))] : [];

@@ -32,6 +32,8 @@ public sealed class ClusterKey : IDisposable
     private volatile List<byte[]> _accepted;
     private ECDsa? _nodeKey;
     private long _replacedAt;
+    private string[] _retired = [];
+    private string _retirementProof = "";
 
     private ClusterKey(X509Certificate2 certificate, List<byte[]> accepted)
     {
@@ -89,7 +91,10 @@ public sealed class ClusterKey : IDisposable
 
         using var own = Import(secret)!;
         var request = new CertificateRequest("CN=ha", own, HashAlgorithmName.SHA256);
-        return new ClusterKey(request.CreateSelfSigned(s_from, s_until), accepted);
+        return new ClusterKey(request.CreateSelfSigned(s_from, s_until), accepted)
+        {
+            _retirementProof = RetiredKeys.ProofOf(secret),
+        };
     }
 
     /// <summary>Parses a key file, which has one base64 line per secret. Empty lines and lines that start with # are
@@ -122,6 +127,7 @@ public sealed class ClusterKey : IDisposable
         }
 
         var key = Of(secrets[0], secrets.Count > 1 ? secrets[1] : null);
+        key?._retired = RetiredKeys.ProofsIn(text);
         error = key is null ? "the cluster key file contains an invalid key; copy the file from another node" : "";
         return key;
     }
@@ -147,6 +153,7 @@ public sealed class ClusterKey : IDisposable
         signature.WriteOctetString(signer.SignData(publicKey, HashAlgorithmName.SHA256));
         var request = new CertificateRequest("CN=ha node", _nodeKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509Extension(SignatureOid, signature.Encode(), critical: false));
+        request.CertificateExtensions.Add(RetiredKeys.ExtensionOf(_retired));
         _certificates.Add(request.CreateSelfSigned(s_from, s_until));
         NodeContext = SslStreamCertificateContext.Create(_certificates[^1], null, offline: true);
         PublicNodeKey = NodeKey.TextOf(publicKey);
@@ -189,11 +196,15 @@ public sealed class ClusterKey : IDisposable
         return signer is null ? null : new PeerIdentity(signer, NodeKey.TextOf(shown));
     }
 
+    /// <summary>Returns true if a certificate has the proof that the presented key is retired.</summary>
+    internal bool IsRetiredBy(X509Certificate? certificate) => RetiredKeys.IsShownBy(certificate, _retirementProof);
+
     /// <summary>Makes all later handshakes use another key, and takes ownership of it.</summary>
     internal void ReplaceWith(ClusterKey next)
     {
         _certificates.AddRange(next._certificates);
         next._nodeKey?.Dispose();
+        _retirementProof = next._retirementProof;
         Volatile.Write(ref _replacedAt, TimeProvider.System.GetTimestamp());
         (_accepted, Context, NodeContext) = (next._accepted, next.Context, next.NodeContext);
     }

@@ -78,9 +78,11 @@ internal static class Handshake
         SslStream stream, PeerTrust trust, CancellationToken cancel, SslApplicationProtocol? protocol = null)
     {
         PeerIdentity? peer = null;
-        bool IsOurs(X509Certificate? shown) => (peer = trust.Key.Identify(shown)) is not null;
-        await Secure(stream, trust.Certificate, IsOurs, cancel, protocol);
-        return peer!;
+        bool IsKnown(X509Certificate? shown) =>
+            (peer = trust.Key.Identify(shown)) is not null || trust.Key.IsRetiredBy(shown);
+        await Secure(stream, trust.Certificate, IsKnown, cancel, protocol);
+        return peer ?? throw new KeyRetiredException(
+            new PeerIdentity([], NodeKey.TextOf(PublicKeyOf(stream.RemoteCertificate)!)));
     }
 
     /// <summary>Performs the client side of the TLS handshake.</summary>

@@ -42,6 +42,9 @@ internal interface IMeshEvents
     /// later connection.</summary>
     void OnPeerDisconnected(LinkMember daemon);
 
+    /// <summary>Reports that a node has proved that this node's cluster key is retired.</summary>
+    void OnKeyRetired(uint node);
+
     /// <summary>Reports a warning for the administrator.</summary>
     void OnWarning(string text);
 }

@@ -190,6 +190,11 @@ internal sealed class PeerConnection(
                     closedAt = TimeProvider.System.GetTimestamp();
                 }
             }
+            catch (KeyRetiredException e) when (settings.Trust.Accepts(peer.Node, e.Peer))
+            {
+                SetOtherKey(address, hasOtherKey: true);
+                events.OnKeyRetired(peer.Node);
+            }
             catch (Exception e) when (e is SocketException or IOException or AuthenticationException
                 or InvalidDataException or OperationCanceledException or ObjectDisposedException)
             {

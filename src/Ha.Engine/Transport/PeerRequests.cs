@@ -27,7 +27,7 @@ public enum PeerRequestOutcome
 
 /// <summary>Sends one request to another daemon and reads its answer, outside the log and the ordered messages. It
 /// carries data that must not be replicated, such as secrets.</summary>
-/// <remarks>A request has its own connection to the engine's port, authenticated like the others. The protocol is
+/// <remarks>A request has its own connection to the engine's port, with the same authentication. The protocol is
 /// selected with ALPN (RFC 7301). An older release selects none, so the client closes the connection without sending
 /// anything, and that release logs nothing.</remarks>
 public static class PeerRequests

@@ -101,7 +101,8 @@ internal static class LeaveCommand
                 ExitCode.Refused,
                 $"This host ({settings.Name}) has not finished leaving the cluster, because {failed.Node} could not remove it from the node list "
                     + $"({(failed.Text.Length > 0 ? failed.Text : failed.Problem()).TrimEnd('.')}). "
-                    + "ha is now stopped on this host, and its cluster files are unchanged. To leave, fix the error and repeat the command. To stay, if the other nodes still list this host, run 'systemctl start ha'.");
+                    + "ha is now stopped on this host, and its cluster files are unchanged. To leave, fix the error and repeat the command. "
+                + "After 'ha cluster recover' on another node, stop ha on all former nodes first. To stay, if the other nodes still list this host, run 'systemctl start ha'.");
         }
 
         var (directory, error) = ClusterState.MoveAside(settings, "left");
@@ -127,7 +128,7 @@ internal static class LeaveCommand
             return null;
         }
 
-        // A witness may not start a procedure. The dry run has shown that the others keep quorum without it.
+        // A witness may not start a procedure. The dry run has shown that the cluster keeps quorum without it.
         var isInTurn = hasQuorum && !new PeerClient(settings).IsRestricted(settings.Name);
         if (await (isInTurn ? StopInTurn(call, settings, cancel) : StopAlone(call, settings, cancel)) is { } error)
         {

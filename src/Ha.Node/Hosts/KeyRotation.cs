@@ -84,9 +84,11 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 return new HostAnswer(
                     settings.Name, HostAnswer.Failed,
                     $"The cluster key in {settings.KeyFile} on {settings.Name} differs from the key on the node where you ran 'ha cluster rotate-key'. "
-                        + "The file must be the same on all nodes. Compare the copies, and replace the one that differs from the others.");
+                        + "The key must be the same on all nodes. Compare the copies, and replace the one that differs from the others.");
             }
 
+            text += RetiredKeys.LinesAfter(
+                File.ReadAllText(settings.KeyFile), request.Name == Finish ? keys.Except(next) : []);
             var error = next.SequenceEqual(keys) ? "" : PrivateFile.Write(settings.KeyFile, ClusterKey.Heading + text);
             error = error.Length > 0 || request.Name == Check ? error : reload();
             error = error.Length > 0 || request.Name != Finish ? error : RevokeJoinTokens();

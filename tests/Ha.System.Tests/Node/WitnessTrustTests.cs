@@ -14,6 +14,8 @@ namespace Ha.Tests.Node;
 [Trait("Tier", "full/integration")]
 public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
 {
+    private const string Retired = "the cluster key was rotated without this node";
+
     private readonly DaemonCluster _cluster = new();
 
     public async Task InitializeAsync()
@@ -91,6 +93,41 @@ public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
         Eventually.True(() => new PeerClient(SettingsOf("n2")).IsRestricted("n3"));
         await _cluster.WaitForVoters("n2", 2);
         Assert.Contains("only a witness", $"{(await _cluster.Run("n2", "cluster leave --yes")).Reply}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("n2", "n3")]
+    [InlineData("n3", "n2")]
+    public async Task Former_nodes_stay_out_after_a_recovery_and_key_rotations(string survivor, string other)
+    {
+        string[] former = ["n1", other];
+        Array.ForEach(["n1", "n2", "n3"], _cluster.Kill);
+        await _cluster.Ok(survivor, $"cluster recover n1 {other} --yes");
+        _cluster.Start(survivor);
+        await _cluster.WaitForVoters(survivor, 1);
+        await _cluster.Ok(survivor, "cluster rotate-key");
+        await _cluster.Ok(survivor, "cluster rotate-key");
+        Array.ForEach(former, node => _cluster.Start(node));
+        Eventually.True(() => former.All(node => Journal(node).Contains(Retired, StringComparison.Ordinal)));
+        foreach (var node in former)
+        {
+            Assert.False((bool)(await _cluster.Run(node, "status")).Reply!["quorate"]!);
+            await _cluster.Ok(node, "cluster leave --yes");
+        }
+    }
+
+    [Fact]
+    public async Task A_member_with_a_retired_key_rejoins_once_it_has_the_current_one()
+    {
+        var (file, old) = (SettingsOf("n3").KeyFile, await File.ReadAllTextAsync(SettingsOf("n3").KeyFile));
+        await _cluster.Ok("n1", "cluster rotate-key");
+        _cluster.Kill("n3");
+        await File.WriteAllTextAsync(file, old);
+        _cluster.Start("n3");
+        Eventually.True(() => Journal("n3").Contains(Retired, StringComparison.Ordinal));
+        File.Copy(SettingsOf("n1").KeyFile, file, overwrite: true);
+        await _cluster.WaitForVoters("n3", 3);
+        Assert.Equal(["start n1 first"], _cluster.Operations);
     }
 
     private string Journal(string node) => File.ReadAllText($"{_cluster.Root}/{node}/journal");

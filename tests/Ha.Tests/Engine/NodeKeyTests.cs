@@ -30,6 +30,20 @@ public sealed class NodeKeyTests : IDisposable
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
 
     [Fact]
+    public void A_certificate_retires_only_the_keys_that_its_node_has_dropped()
+    {
+        var (first, second) = (ClusterKey.Generate(), ClusterKey.Generate());
+        var text = ClusterKey.Write(second) + RetiredKeys.LinesAfter("", [Convert.ToBase64String(first)]);
+        using var old = ClusterKey.Of(first)!.WithNodeKey(ClusterKey.Generate());
+        using var current = ClusterKey.Read(text.ReplaceLineEndings("\r\n"), out _)!.WithNodeKey(ClusterKey.Generate());
+        var shown = current.NodeContext!.TargetCertificate;
+        Assert.True(old.IsRetiredBy(shown));
+        Assert.Null(old.Identify(shown));
+        Assert.False(current.IsRetiredBy(shown) || _keys[0].IsRetiredBy(shown));
+        Assert.False(current.IsRetiredBy(old.NodeContext!.TargetCertificate));
+    }
+
+    [Fact]
     public void A_peer_needs_its_own_key_signed_by_the_cluster_key()
     {
         var trust = new PeerTrust(_keys[0], () => _list);
