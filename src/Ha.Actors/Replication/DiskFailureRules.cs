@@ -87,7 +87,7 @@ public static class DiskFailureRules
         }
 
         var waited = WaitedForHandover(state.InactiveSince, state.WritableSince, step.Now);
-        return waited < HandoverDelay || waited < TimeToStop(state.Log.Cib, node, step.Config.WallSeconds(step.Now));
+        return waited < HandoverDelay || waited < TimeToStop(state.Log.Cib, node, ClusterClock.ClockOf(step, state));
     }
 
     /// <summary>Returns for how long a node has had no epoch while enough nodes could write to form one.</summary>
