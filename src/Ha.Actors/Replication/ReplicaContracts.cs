@@ -63,7 +63,7 @@ public sealed record ReplicaView(
     /// <summary>The engine's node list; empty until the engine has connected.</summary>
     public ValueList<LinkNode> EngineNodes { get; init; } = [];
 
-    /// <summary>True if this node is a witness from which the others accept only votes and its own status.</summary>
+    /// <summary>True if this node is a witness, from which peers accept only votes and its own status.</summary>
     public bool IsRestricted => EngineNodes.Any(node => node.IsRestricted && node.Name == Self);
 
     /// <summary>The engine's failure detection time, from which <see cref="EngineTiming"/> derives timeouts.</summary>

@@ -8,7 +8,7 @@ namespace Ha.Actors.Replication;
 /// <para>It never leads an epoch, because the leader decides what enters the log. The leader accepts only the changes
 /// that <see cref="WitnessRules.MayPropose"/> allows, and records them under the sender's name.</para>
 /// <para>Its fence basis and its clock are ignored. It could otherwise declare a running node fenced.</para>
-/// <para>Its log becomes the base only if no full member can stand in for it, and is then verified with
+/// <para>Its log becomes the base only if no full member's log can be used instead, and is then verified with
 /// <see cref="LogSignatures"/>.</para>
 /// </remarks>
 internal static class RoleChecks

@@ -96,7 +96,8 @@ internal static class MembershipCommands
                     : session.Done($"Would remove the old host of node {name}, and add a new host as {SetupSteps.Describe([node])}. The new host has no quorum vote until it has joined.");
             }
 
-            session.Call.Note($"Removed the old host of node {name}, and with it the node's attributes. {name} is now added again for the new host, which can get resources as soon as it joins. "
+            session.Call.Note(wasWitness ? $"Removed the old host of the witness {name}."
+                : $"Removed the old host of node {name}, and with it the node's attributes. {name} is now added again for the new host, which can get resources as soon as it joins. "
                 + $"Before the new host joins, update the fence device of {name} in cluster.conf to control the new host, and run 'ha apply'. 'ha apply' also restores the node attributes that cluster.conf sets.");
             return await AddLearner(session, node, old.WantedVotes ?? old.Votes, wasWitness);
         }));

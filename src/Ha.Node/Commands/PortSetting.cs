@@ -83,7 +83,7 @@ internal static class PortSetting
         if (problems.Length == 0 && await session.WaitUntil(
             () => session.IsActive && session.Members.Revision > revision && Absent(session).Count == 0))
         {
-            return session.Done($"All nodes now use port {port}. Run 'ha resume', and close port {session.File.Port} in the firewall.");
+            return session.Done($"All nodes now use port {port}. Run 'ha resume', and close port {session.File.Port} in the firewall. Take new backups, because the existing ones have the old port.");
         }
 
         return session.Call.Fail(

@@ -8,8 +8,7 @@ using Ha.Node.Settings;
 
 namespace Ha.Node.Hosts;
 
-/// <summary>One node's steps of <c>ha cluster set port</c>. A request names the step, and its word is the
-/// port.</summary>
+/// <summary>One node's steps of <c>ha cluster set port</c>. A request names the step and the port.</summary>
 internal sealed class PortChange(NodeSettings settings)
 {
     /// <summary>Listens on the port for a trial. The kernel completes the connections, and nothing is read.</summary>

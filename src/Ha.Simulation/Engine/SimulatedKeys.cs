@@ -3,8 +3,8 @@ using Ha.Actors.Replication;
 
 namespace Ha.Simulation.Engine;
 
-/// <summary>Deterministic stand-ins for signatures. They depend on the data and on the signer's role.</summary>
-/// <param name="isRestricted">True for a restricted member, whose signatures nobody accepts.</param>
+/// <summary>Deterministic substitutes for signatures. They depend on the data and on the signer's role.</summary>
+/// <param name="isRestricted">True for a restricted member, whose signatures no node accepts.</param>
 public sealed class SimulatedKeys(bool isRestricted) : IMemberKeys
 {
     /// <inheritdoc/>

@@ -96,6 +96,7 @@ function tell(text) {
 function askForToken({ detail }) {
   tell('');
   document.body.classList.remove('in');
+  document.title = 'HaCluster';
   const token = h('input', {
     type: 'password', name: 'password', id: 'token', autocomplete: 'current-password', required: true, spellcheck: 'false',
     'aria-describedby': 'token-help',
