@@ -156,7 +156,8 @@ internal sealed class HostService : IDisposable
         HostRequestKind.RotateKey => await _keys.Run(step => Ask(AllNodes, step, _ended.Token), request.IsDryRun),
         HostRequestKind.CheckAddresses => CheckAddresses(request.Words),
         HostRequestKind.ReachAddresses => await ReachAddresses(request.Words, cancel),
-        HostRequestKind.Logs => await ResourceJournal.Read(_node.View.Cib, _settings.Name, request, cancel),
+        HostRequestKind.Logs => await ResourceJournal.Read(
+            _node.View.Cib, _settings.Name, request, _node.ClusterSeconds, cancel),
         HostRequestKind.ReadNodes when _peers.ReadNodes() is { } list =>
             Ok() with { Data = Encoding.UTF8.GetBytes(NodesFile.Write(list)) },
         HostRequestKind.RemoveNode => await Remove(request.Name, cancel),

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Processes;
@@ -23,9 +22,11 @@ internal static class ResourceJournal
     private static readonly SemaphoreSlim s_slots = new(2);
 
     /// <summary>Answers a request that names a primitive, and has the number of lines as its first word.</summary>
-    public static async Task<HostAnswer> Read(Cib cib, string self, HostRequest request, CancellationToken cancel)
+    public static async Task<HostAnswer> Read(
+        Cib cib, string self, HostRequest request, long clusterSeconds, CancellationToken cancel)
     {
-        if (ArgumentsOf(cib, self, request) is not { } arguments)
+        var clockOffset = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() - clusterSeconds;
+        if (ArgumentsOf(cib, self, request, clockOffset) is not { } arguments)
         {
             return new HostAnswer(self, HostAnswer.Ok);
         }
@@ -67,7 +68,7 @@ internal static class ResourceJournal
     }
 
     // The unit's name comes from the configuration, so a request can read no other part of the journal.
-    internal static string[]? ArgumentsOf(Cib cib, string self, HostRequest request)
+    internal static string[]? ArgumentsOf(Cib cib, string self, HostRequest request, long clockOffset)
     {
         if (cib.Configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
                 .FirstOrDefault(one => one.Id == request.Name) is not { } primitive
@@ -87,8 +88,9 @@ internal static class ResourceJournal
             return [.. common, .. unit is null ? OfDaemon(@"[\s:,._]") : [$"--unit={unit}"]];
         }
 
+        // The failure has the cluster's time, and the journal the host's. That time and the offset are both rounded.
         return ActivityChecks.LastFailure(cib.Status.Find(self)?.HistoryOf(primitive.Id)) is { LastChange: var at }
-            ? [.. common, $"--until=@{ClockCorrection.ToCalendar(cib, at) + 1}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
+            ? [.. common, $"--until=@{at + clockOffset + 2}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
             : null;
     }
 }
