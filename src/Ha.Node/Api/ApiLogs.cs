@@ -1,7 +1,6 @@
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 using Ha.Node.Hosts;
 using Microsoft.AspNetCore.Http;
 
@@ -13,9 +12,6 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
     public const AccessRole NeededRole = AccessRole.Operator;
 
     private const int MaxMembers = 16;
-
-    // Older output is unlikely to explain a failure.
-    private const int SecondsBeforeFailure = 120;
 
     public async Task Handle(HttpContext context)
     {
@@ -47,13 +43,11 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
             .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(one => one.Id).Take(MaxMembers).ToList();
         var nodes = Witnesses.OtherNodes(cib.Configuration).Select(one => one.Name).Where(one => one == (only ?? one))
             .ToLookup(one => one == node.View.Self || node.View.LinkMembers.Contains(one));
-        var (requests, since) = isFailure ? OfLastFailure(cib, ids, nodes[true], count) : (ids.ConvertAll(
-            id => new HostRequest(HostRequestKind.Logs) { Name = id, Words = [$"{count}"], Nodes = [.. nodes[true]] }),
-                "");
+        var requests = isFailure ? OfLastFailure(cib, ids, nodes[true], count) : ids.Select(
+            id => new HostRequest(HostRequestKind.Logs) { Name = id, Words = [$"{count}"], Nodes = [.. nodes[true]] });
         var answers = (await Task.WhenAll(requests.Select(request => Ask(context, request)))).SelectMany(all => all)
             .Concat(nodes[false].Select(one => new HostAnswer(one, HostAnswer.Unreachable))).ToList();
-        var lines = answers.SelectMany(ResourceJournal.LinesOf)
-            .Where(line => string.CompareOrdinal(line.At, since) >= 0);
+        var lines = answers.SelectMany(ResourceJournal.LinesOf);
         var reply = new LogsReply
         {
             Resource = name,
@@ -63,18 +57,19 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
         await ApiServer.Write(context, reply, ReplyJson.Default.LogsReply);
     }
 
-    private static (List<HostRequest> Requests, string Since) OfLastFailure(
+    private static IEnumerable<HostRequest> OfLastFailure(
         Cib cib, List<string> ids, IEnumerable<string> nodes, long count) => (
         from id in ids
         from name in nodes
         let failure = ActivityChecks.LastFailure(cib.Status.Find(name)?.HistoryOf(id))
         where failure is not null
         orderby failure.LastChange descending
-        let request = new HostRequest(
-            HostRequestKind.Logs) { Name = id, Words = [$"{count}", ResourceJournal.OfFailure], Nodes = [name] }
-        select (new List<HostRequest> { request }, ReplyTime.Of(
-            ClockCorrection.DateOf(cib, failure.LastChange - SecondsBeforeFailure))))
-        .FirstOrDefault(([], ""));
+        select new HostRequest(HostRequestKind.Logs)
+        {
+            Name = id,
+            Words = [$"{count}", ResourceJournal.OfFailure],
+            Nodes = [name],
+        }).Take(1);
 
     private Task<HostAnswer[]> Ask(HttpContext context, HostRequest request) =>
         node.HostService?.FromClient(request, ApiServer.PrincipalOf(context), context.RequestAborted)

@@ -18,6 +18,9 @@ internal static class ResourceJournal
     private const string Program = "/usr/bin/journalctl";
     private const int MaxBytes = 4 << 20;
 
+    // Older output is unlikely to explain a failure.
+    private const int SecondsBeforeFailure = 120;
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
     private static readonly SemaphoreSlim s_slots = new(2);
 
@@ -37,11 +40,11 @@ internal static class ResourceJournal
             var end = await ChildProcess.Run(
                 Program, [Program, .. arguments], new Dictionary<string, string> { ["LC_ALL"] = "C.UTF-8" }, "",
                 s_timeout, cancel, MaxBytes);
+            var lines = WithoutOldLines(end.Output.Split('\n'), FailedAt(cib, self, request, clockOffset));
 
             // With --grep, the exit status is 1 if no line matches.
             return end is { SpawnError: 0, TimedOut: false } && (end.ExitCode == 0 || end.Errors.Length == 0)
-                ? new(self, HostAnswer.Ok) { Words = [.. end.Output.Split('\n').TakeLast(LogsReply.MaxLines + 1)
-                    .Select(SafeText.Of)] }
+                ? new(self, HostAnswer.Ok) { Words = [.. lines.TakeLast(LogsReply.MaxLines + 1).Select(SafeText.Of)] }
                 : new(self, HostAnswer.Failed, $"journalctl failed, or took too long. {SafeText.Of(end.Errors.Trim())}".TrimEnd());
         }
         finally
@@ -56,14 +59,25 @@ internal static class ResourceJournal
         var at = "";
         foreach (var line in (answer.Words ?? []).Where(line => line.Length > 0 && line[0] != '-'))
         {
-            var parts = line.Split(' ', 2);
-            if (double.TryParse(parts[0], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-                && seconds is >= 0 and < uint.MaxValue)
+            if (SecondsOf(line) is { } seconds)
             {
                 at = ReplyTime.Of(DateTimeOffset.UnixEpoch.AddSeconds(seconds));
             }
 
-            yield return new LogLine(at, answer.Node, parts[^1].Trim());
+            yield return new LogLine(at, answer.Node, line.Split(' ', 2)[^1].Trim());
+        }
+    }
+
+    internal static IEnumerable<string> WithoutOldLines(IEnumerable<string> lines, long? failedAt)
+    {
+        var at = 0.0;
+        foreach (var line in lines)
+        {
+            at = SecondsOf(line) ?? at;
+            if (failedAt is null || at >= failedAt - SecondsBeforeFailure)
+            {
+                yield return line;
+            }
         }
     }
 
@@ -88,9 +102,19 @@ internal static class ResourceJournal
             return [.. common, .. unit is null ? OfDaemon(@"[\s:,._]") : [$"--unit={unit}"]];
         }
 
-        // The failure has the cluster's time, and the journal the host's. That time and the offset are both rounded.
-        return ActivityChecks.LastFailure(cib.Status.Find(self)?.HistoryOf(primitive.Id)) is { LastChange: var at }
-            ? [.. common, $"--until=@{at + clockOffset + 2}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
+        // The failure's time and the offset are both rounded.
+        return FailedAt(cib, self, request, clockOffset) is { } at
+            ? [.. common, $"--until=@{at + 2}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
             : null;
     }
+
+    // The failure has the cluster's time, and the journal the host's.
+    private static long? FailedAt(Cib cib, string self, HostRequest request, long clockOffset) =>
+        request.Words.Contains(OfFailure)
+            ? ActivityChecks.LastFailure(cib.Status.Find(self)?.HistoryOf(request.Name))?.LastChange + clockOffset
+            : null;
+
+    private static double? SecondsOf(string line) =>
+        double.TryParse(line.Split(' ', 2)[0], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var at)
+            && at is >= 0 and < uint.MaxValue ? at : null;
 }

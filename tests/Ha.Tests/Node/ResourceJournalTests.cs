@@ -19,4 +19,12 @@ public sealed class ResourceJournalTests
         Assert.Contains(
             $"--until=@{failedAt + clockOffset + 2}", ResourceJournal.ArgumentsOf(world.Cib, "n2", request, clockOffset)!);
     }
+
+    [Fact]
+    public void Output_from_long_before_a_failure_is_left_out_with_its_later_lines()
+    {
+        string[] lines = ["879.5 web: old", "   and more", "880.5 web: recent", "   and more"];
+        Assert.Equal(lines[2..], ResourceJournal.WithoutOldLines(lines, failedAt: 1000));
+        Assert.Equal(lines, ResourceJournal.WithoutOldLines(lines, failedAt: null));
+    }
 }
