@@ -84,7 +84,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
                 return new HostAnswer(
                     settings.Name, HostAnswer.Failed,
                     $"The cluster key in {settings.KeyFile} on {settings.Name} differs from the key on the node where you ran 'ha cluster rotate-key'. "
-                        + "The key must be the same on all nodes. Compare the copies, and replace the one that differs from the others.");
+                        + "The key must be the same on all nodes. Compare the file on every node, and copy the version that most nodes have to each node where it differs.");
             }
 
             text += RetiredKeys.LinesAfter(
