@@ -52,11 +52,10 @@ public sealed partial class EmbeddedLink : IMemberKeys
     public bool IsSignedByFullMember(byte[] data, byte[] signature) =>
         _list.Nodes.Any(node => !node.IsRestricted && NodeKey.HasSigned(node.Key, data, signature));
 
-    // A witness has the current key, and could forge the proof. So the rule of OnListOfWitness applies here too.
     private void NoteRetirement(ClusterKey key)
     {
         if (_list.Find(Interlocked.Exchange(ref _keyRetiredBy, 0)) is { } node
-            && !(node.IsRestricted && _listedBy.Contains(node.Id)))
+            && NodeListRules.MayReportRemoval(_list, node.Id, _listedBy))
         {
             _retiredKey = (key.PublicKey, node.Name);
         }

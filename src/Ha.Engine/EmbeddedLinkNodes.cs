@@ -46,14 +46,15 @@ public sealed partial class EmbeddedLink
     }
 
     // A witness's list is never stored. But after 'ha cluster recover' on the witness, former nodes that return must
-    // not start resources beside the recovered cluster. A witness cannot halt a node that it has already worked with.
+    // not start resources beside the recovered cluster.
     private void OnListOfWitness(EngineNode witness, NodeList list, uint own)
     {
         if (list.Find(own) is not null)
         {
             _listedBy.Add(witness.Id);
         }
-        else if (!_listedBy.Contains(witness.Id) && NodeListRules.IsRecovered(_list, list, witness.Id))
+        else if (NodeListRules.MayReportRemoval(_list, witness.Id, _listedBy)
+            && NodeListRules.IsRecovered(_list, list, witness.Id))
         {
             _haltReason = $"the witness {witness.Name} reports that this node ({self}) was removed from the cluster, as 'ha cluster recover' does. "
                 + $"If that is right, run 'ha cluster leave' here. Otherwise, stop ha on {witness.Name}, and restart ha here";

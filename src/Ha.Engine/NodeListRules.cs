@@ -55,6 +55,11 @@ public static class NodeListRules
             : received.WithKeysOf(current);
     }
 
+    /// <summary>Returns true if this node halts when the sender reports its removal or the retirement of its key. A
+    /// witness could forge either report, so it cannot halt a node that it has listed since that node started.</summary>
+    public static bool MayReportRemoval(NodeList current, uint sender, IReadOnlySet<uint> listedBy) =>
+        current.Find(sender) is { } node && !(node.IsRestricted && listedBy.Contains(sender));
+
     /// <summary>Returns true if a node's list is newer, and has lost every other member of the current one, as after
     /// <c>ha cluster recover</c> on that node.</summary>
     public static bool IsRecovered(NodeList current, NodeList received, uint sender) =>

@@ -57,6 +57,16 @@ public sealed class NodeListRulesTests
         Assert.False(NodeListRules.IsRecovered(s_plain, new() { Revision = 5, Nodes = [Node(3)] }, 3));
     }
 
+    [Fact]
+    public void A_witness_that_has_listed_a_node_cannot_halt_it_with_a_forged_report()
+    {
+        var list = s_plain with { Nodes = [Node(1), Node(2), Node(3) with { IsRestricted = true }] };
+        Assert.False(NodeListRules.MayReportRemoval(list, 3, new HashSet<uint> { 3 }));
+        Assert.True(NodeListRules.MayReportRemoval(list, 3, new HashSet<uint>()));
+        Assert.True(NodeListRules.MayReportRemoval(list, 2, new HashSet<uint> { 2 }));
+        Assert.False(NodeListRules.MayReportRemoval(list, 9, new HashSet<uint>()));
+    }
+
     [Theory]
     [InlineData(1, HostAnswer.Ok, true, false)]
     [InlineData(1, HostAnswer.NotMember, false, false)]
