@@ -7,6 +7,9 @@ namespace Ha.Engine;
 // The part of the link that holds this node's keys, and signs with them.
 public sealed partial class EmbeddedLink : IMemberKeys
 {
+    // A rotation reloads the keys at each step, and a step normally takes under a second.
+    private static readonly TimeSpan s_rotationStepLimit = TimeSpan.FromSeconds(30);
+
     private ClusterKey? _key;
 
     // The ID of a node that has just proved that the cluster key is retired, or 0.
@@ -17,6 +20,9 @@ public sealed partial class EmbeddedLink : IMemberKeys
 
     /// <inheritdoc/>
     public string PublicKey => _key?.PublicNodeKey ?? "";
+
+    /// <summary>True if this node accepts two cluster keys, and no rotation has just changed them.</summary>
+    public bool IsRotationUnfinished => _key is { HasSecondKey: true } key && key.Age > s_rotationStepLimit;
 
     private RelayedMessages Relayed => field ??= new RelayedMessages(this);
 

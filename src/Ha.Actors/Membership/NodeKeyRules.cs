@@ -12,6 +12,9 @@ public static class NodeKeyRules
     /// <summary>The transient node attribute with a node's public key, until the conversion.</summary>
     public const string Attribute = "#ha-node-key";
 
+    /// <summary>The transient attribute of a node on which a key rotation has left two cluster keys.</summary>
+    public const string RotationAttribute = "#key-rotation-unfinished";
+
     /// <summary>Returns the change that publishes this node's key, or null if none is due.</summary>
     public static CibChange? Announcement(Cib cib, MemberList? list, string self, string key) =>
         key.Length > 0 && list is { HasKeys: false } && cib.Status.Find(self) is { IsProcessUp: true, Join: "member" }

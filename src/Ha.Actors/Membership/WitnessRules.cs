@@ -13,8 +13,8 @@ public static class WitnessRules
     [
         NodeVersions.Attribute, NodeVersions.LevelAttribute, DiskReport.Attribute, LinkReport.Attribute,
         DaemonGraceReport.Attribute, SbdReport.Attribute, FailingAlerts.Attribute, LeaveMachine.Attribute,
-        NodeKeyRules.Attribute, "maintenance", "#ha-completes-restarts", "#pacemaker-running", "#web-certificate",
-        "#local-event",
+        NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute, "maintenance", "#ha-completes-restarts",
+        "#pacemaker-running", "#web-certificate", "#local-event",
     ];
 
     /// <summary>Returns true if a restricted witness may propose the change.</summary>

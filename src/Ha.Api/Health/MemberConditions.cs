@@ -6,16 +6,18 @@ using Ha.InformationBase.Model;
 namespace Ha.Api.Health;
 
 /// <summary>Nodes that the scheduler does not see as missing: witnesses, members that have not joined yet, and
-/// configured nodes that are not members.</summary>
+/// configured nodes that are not members. Also reports the state of the members' keys.</summary>
 internal static class MemberConditions
 {
     public static readonly ConditionKind NotJoined = new("node-not-joined", Severity.Warning);
     public static readonly ConditionKind NotListed = new("node-not-listed", Severity.Warning);
+    public static readonly ConditionKind Rotation = new("key-rotation-unfinished", Severity.Warning);
 
     public static readonly ConditionKind KeysPending = new("node-keys-pending", Severity.Info);
 
     public static IEnumerable<Condition> Of(HealthInput input) => OfflineWitnesses(input.View).Concat(
-        MemberList.Of(input.Cib.Configuration) is { } list ? OfList(input.View, list) : WithoutList(input.View));
+        MemberList.Of(input.Cib.Configuration) is { } list ? OfList(input.View, list) : WithoutList(input.View))
+        .Concat(UnfinishedRotation(input.Cib));
 
     private static IEnumerable<Condition> OfflineWitnesses(ReplicaView view) =>
         from name in Witnesses.Of(view.Cib.Configuration)
@@ -57,6 +59,21 @@ internal static class MemberConditions
                 "The nodes do not use their own keys yet, so the cluster key gives full control, also to a witness or "
                 + $"a removed node. The cluster is waiting for {string.Join(", ", awaited)}.",
                 "Bring every member online with version 1.0 or later. The cluster then converts by itself.");
+        }
+    }
+
+    private static IEnumerable<Condition> UnfinishedRotation(Cib cib)
+    {
+        var nodes = cib.Status.Nodes
+            .Where(node => node is { IsMember: true, IsProcessUp: true })
+            .Where(node => node.Attributes.FindFirst(NodeKeyRules.RotationAttribute) is not null)
+            .Select(node => node.Name).ToList();
+        if (nodes.Count > 0)
+        {
+            yield return Rotation.Of(
+                "",
+                $"A rotation of the cluster key has not finished, so the old key still works on {string.Join(", ", nodes)}.",
+                "Bring every node online, and run 'ha cluster rotate-key' again.");
         }
     }
 

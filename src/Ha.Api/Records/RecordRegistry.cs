@@ -72,7 +72,7 @@ internal static class RecordRegistry
         Option(JsonRecords.Prefix + "*", "a later release", Permanent),
         .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,
             LinkReport.Attribute, NodeConditions.PacemakerAttribute, NodeConditions.TakeoverAttribute),
-        .. Attributes("the membership", NodeKeyRules.Attribute),
+        .. Attributes("the membership", NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute),
         .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
         .. Attributes("the web UI", NodeConditions.CertificateAttribute, WebRecords.UrlAttribute),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),

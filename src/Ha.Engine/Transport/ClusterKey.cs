@@ -49,6 +49,9 @@ public sealed class ClusterKey : IDisposable
     /// <summary>The time since the accepted keys last changed.</summary>
     internal TimeSpan Age => TimeProvider.System.GetElapsedTime(Volatile.Read(ref _replacedAt));
 
+    /// <summary>True if a second key is accepted, as during a rotation.</summary>
+    internal bool HasSecondKey => _accepted.Count > 1;
+
     /// <summary>The text of this node's own public key; empty if it has none.</summary>
     public string PublicNodeKey { get; private set; } = "";
 

@@ -1,3 +1,4 @@
+using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Health;
@@ -5,6 +6,7 @@ using Ha.Api.Procedures;
 using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Engine;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -114,6 +116,8 @@ internal sealed partial class NodeHost
         View, FailingAlerts.Attribute, FailingAlerts.TextOf(_deliveries.Failing(View.Cib.Configuration.Alerts)))
         ?? NodeBuild.Pending(View, NodeConditions.PacemakerAttribute, _pacemakerTool)
         ?? NodeBuild.Pending(View, NodeConditions.CertificateAttribute, _certificateProblem)
+        ?? NodeBuild.Pending(
+            View, NodeKeyRules.RotationAttribute, _link is EmbeddedLink { IsRotationUnfinished: true } ? "true" : null)
         ?? NodeBuild.Pending(View, WebRecords.UrlAttribute, _webUrl)
         ?? NodeBuild.Pending(View, ClockConditions.Attribute, ClockConditions.ReportOf(
             View.Cib, _settings.Name, _system.Scheduler.Now.ToUnixTimeSeconds() - ClusterSeconds))
@@ -137,7 +141,7 @@ internal sealed partial class NodeHost
         while (await timer.WaitForNextTickAsync() && !End.IsCompleted);
     }
 
-    // The announcement after each check also reports a jump of this host's clock.
+    // The announcement after each check also reports a jump of this host's clock, and an unfinished key rotation.
     private async Task WatchForPacemaker()
     {
         _isTakenOver = !_settings.IsEmbedded && File.Exists(HandoverRecord.PathIn(_settings.StateDirectory));

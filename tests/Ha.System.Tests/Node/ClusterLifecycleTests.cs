@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using Ha.Api;
+using Ha.Engine.Transport;
 
 namespace Ha.Tests.Node;
 
@@ -65,6 +66,22 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
         Assert.False((bool)(await _cluster.SetSecret("n1", "second", "db"))["changed"]!);
         await _cluster.SetSecret("n1", "second", "db", "--all-nodes");
         Assert.Equal("second", _cluster.Secret("n3", "db"));
+    }
+
+    [Fact]
+    public async Task An_interrupted_key_rotation_is_reported_until_it_is_repeated()
+    {
+        async Task<bool> IsReported() => (await _cluster.Ok("n1", "status"))["conditions"]!.AsArray()
+            .Any(condition => (string?)condition!["code"] == "key-rotation-unfinished");
+
+        _cluster.Kill("n3");
+        var newKey = Convert.ToBase64String(ClusterKey.Generate());
+        await File.AppendAllTextAsync($"{_cluster.Root}/n3/etc/cluster.key", $"{newKey}\n");
+        _cluster.Start("n3");
+        await Eventually.TrueAsync(IsReported);
+
+        await _cluster.Ok("n2", "cluster rotate-key");
+        await Eventually.TrueAsync(async () => !await IsReported());
     }
 
     [Fact]

@@ -76,6 +76,7 @@ public sealed class ConditionTests
         ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
         ["node-keys-pending"] = new(AwaitKeys, world => world.Do($"transient n3 {NodeKeyRules.Attribute} c")),
+        ["key-rotation-unfinished"] = Attribute(NodeKeyRules.RotationAttribute, "true"),
         ["node-not-listed/n3"] = Option(MemberList.Option, Members(2)),
         ["balancer-down/lb/n2"] = Report(state: "failing"),
         ["server-failing/lb/a"] = Report(state: "failing"),
