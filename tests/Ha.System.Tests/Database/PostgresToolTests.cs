@@ -39,6 +39,17 @@ public sealed class PostgresToolTests
         Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
         await farm.Order("n2", "monitor");
         await farm.Follows("n2", "n1");
+
+        // As docs/postgresql.md says. The agents would treat Patroni's slot as that of a consumer which is away.
+        const string patronisSlot = "from pg_replication_slots where slot_name = 'n2'";
+        Task UntilSlots(string node, string count, string condition = "") => farm.Until(
+            $"{count} such slots on {node}",
+            async () => await farm.Ask(node, $"select count(*) {patronisSlot} {condition}") == count);
+
+        await UntilSlots("n2", "1");
+        await UntilSlots("n1", "1", "and not active");
+        await farm.Ask("n1", $"select pg_drop_replication_slot(slot_name)::text {patronisSlot}");
+        await UntilSlots("n2", "0");
         await farm.Healthy("n1", "n2");
         await farm.Ask("n1", "insert into t values (2); select 1");
         Assert.Equal(started, (await farm.Ask("n1", startedAt), await farm.Ask("n2", startedAt)));
