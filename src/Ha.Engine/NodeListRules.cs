@@ -56,7 +56,8 @@ public static class NodeListRules
     }
 
     /// <summary>Returns true if this node halts when the sender reports its removal or the retirement of its key. A
-    /// witness could forge either report, so it cannot halt a node that it has listed since that node started.</summary>
+    /// witness could forge either report, so it cannot halt a node that it has listed since that node
+    /// started.</summary>
     public static bool MayReportRemoval(NodeList current, uint sender, IReadOnlySet<uint> listedBy) =>
         current.Find(sender) is { } node && !(node.IsRestricted && listedBy.Contains(sender));
 
