@@ -5,7 +5,7 @@
 export DOTNET_TC_CallCounting=0
 
 # An emulated daemon can take minutes for its first change.
-ha() { if [ "$1" = status ]; then command ha "$@"; else command ha "$@" --timeout 240s; fi; }
+ha() { if [[ $1 = status || $* = *--timeout* ]]; then command ha "$@"; else command ha "$@" --timeout 240s; fi; }
 
 # Makes the timeouts and monitor intervals of the generated file ten times longer, for the same reason.
 slow_down() { sed -Ei 's/(timeout|interval) = ([0-9]+)s/\1 = \20s/g' /etc/ha/cluster.conf; }
