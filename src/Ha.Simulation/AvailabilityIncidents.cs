@@ -152,7 +152,7 @@ public sealed partial class AvailabilityRun
         var unlogged = UnloggedFencings(host.Name);
         fail();
         Expect(
-            "L5: the failover takes longer than detection and fencing", FailoverTime + _timings.Detection,
+            "L5: the failover takes longer than detection and fencing", FailoverTime,
             () => (!host.Truth.IsPowered || host.Truth.Boots > boots) && IsServed());
         Expect("S40: the fencing is not in the log", FailoverTime, () => LoggedFencings(host.Name) > before
             || (IsFormed() && UnloggedFencings(host.Name) > unlogged));
@@ -176,7 +176,7 @@ public sealed partial class AvailabilityRun
         var boots = Cluster.Hosts.Sum(one => one.Truth.Boots);
         Isolate(host);
         Expect(
-            "L5: the failover takes longer than detection and fencing", FailoverTime + _timings.Detection,
+            "L5: the failover takes longer than detection and fencing", FailoverTime,
             () => Cluster.Hosts.Sum(one => one.Truth.Boots + (one.Truth.IsPowered ? 0 : 1)) > boots && IsServed());
         Isolate(null);
     }

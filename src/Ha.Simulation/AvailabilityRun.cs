@@ -66,6 +66,8 @@ public sealed partial class AvailabilityRun : IDisposable
 
     private bool UsesWatchdogFencing => Cluster.WatchdogTimeout is not null && _hosts.Count > 2;
 
+    // This must stay well below twice the detection time, after which a host with a hung daemon counts as failed.
+    // Otherwise no run would notice that a lost host is mistaken for such a host.
     private TimeSpan FailoverTime => (_timings.Detection * 1.5) + _timings.Fencing + s_slack;
 
     // The time within which every running daemon must have noticed an outage.
