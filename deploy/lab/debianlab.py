@@ -52,7 +52,7 @@ class DebianLab(Lab):
         """A cluster as a new user makes it."""
         for host in self.hosts:
             self.on(host, "rm", "-rf", "/etc/corosync")
-            self.run("install", host[1:])
+        self.run("install", timeout=900)
         said = self.on("d1", "ha", "cluster", "make", "--lost-after", "1s", *(f"{host}={NETWORK}{host[1:]}" for host in self.hosts))
         for host, token in zip(self.hosts[1:], re.findall(r"ha cluster join (\S+)", said)):
             self.on(host, "ha", "cluster", "join", token)

@@ -67,9 +67,8 @@ def traces_of_recovery(cluster: Cluster) -> tuple[int, list[str]]:
 def power_off(cluster: Cluster, limit_s: float = LIMIT_S, closes_connections: bool = False) -> float:
     incident = Incident(cluster)
     with Client(cluster) as client:
-        # The pause disconnects the host first, so that its kernel cannot close connections while the processes end.
-        if not closes_connections:
-            cluster.debian("pause", incident.active)
+        if closes_connections:
+            cluster.on(incident.active, "systemctl kill --signal KILL ha")
         cluster.debian("cut", incident.active)
         outage_s = client.outage_s(incident.wait_for_failover(limit_s))
     # Only the cluster switches the host on again.
