@@ -48,7 +48,7 @@ jobs:
           name: logs gate
           path: artifacts/test
 
-  # The weekly run and a manual run add the areas of the full tier. All shards test this one package.
+  # The weekly run and a manual run add the areas of the tiers full and release. All shards test this one package.
   package:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
@@ -83,7 +83,6 @@ jobs:
           - --no-gate --shard 2/4
           - --no-gate --shard 3/4
           - --no-gate --shard 4/4
-          - rivals
     container:
       image: debian:12
       options: --privileged --init --cgroupns=host --tmpfs /tmp:exec
@@ -104,7 +103,7 @@ jobs:
         with:
           name: package
           path: artifacts
-      - run: ./test full ${{ matrix.selection }} --package artifacts/ha_*.deb
+      - run: ./test release ${{ matrix.selection }} --package artifacts/ha_*.deb
       - if: always()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:

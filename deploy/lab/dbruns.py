@@ -5,7 +5,7 @@ import statistics
 import sys
 import time
 
-from labs import Lab, LabError, wait
+from labs import TOKEN, Lab, LabError, wait
 from pgfaults import Breaker
 from pgload import Clients, is_good, reads
 from pgstacks import clock
@@ -44,7 +44,7 @@ def run(stack, fault):
 def main(doc, prefix, kind, known, disk, lacking, others):
     """A tool: its text, the lab's prefix, the stack, its faults by name, a disk's size, what is not installed, and what else it
     does, by option."""
-    faults, runs, token, keep, other = list(known), 1, 1000, False, None
+    faults, runs, token, keep, other = list(known), 1, TOKEN, False, None
     name = os.path.basename(sys.argv[0])
     words = sys.argv[1:]
     while words:

@@ -17,6 +17,9 @@ ADDRESS = "10.77.0.100"
 LIMIT = 60
 # What carries the clusters of ha: `lab --engine` says it.
 EMBEDDED = os.environ.get("HA_LAB_ENGINE") == "embedded"
+# lost-after or corosync's token in milliseconds, for tools that work with any value. The tests set the engine's default,
+# because several labs share the CPU then.
+TOKEN = int(os.environ.get("HA_LAB_TOKEN", "1000"))
 # A run that is told to end takes its lab down, as after Ctrl-C.
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 signal.signal(signal.SIGINT, lambda *_: sys.exit(130))

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 
-from labs import ADDRESS, PROGRAM, ROOT, LabError, read, wait
+from labs import ADDRESS, PROGRAM, ROOT, TOKEN, LabError, read, wait
 from stacks import Ha, Pacemaker
 
 BIN = "/usr/lib/postgresql/15/bin"
@@ -123,7 +123,7 @@ class Servers:
 
 class Stack:
     """What all of them can do; clients go on for `rest` seconds after the takeover, and after what broke is back."""
-    kind, hosts, token, settle = "ha", ("n1", "n2", "n3"), 1000, 120
+    kind, hosts, token, settle = "ha", ("n1", "n2", "n3"), TOKEN, 120
     rest, by_person, synchronous = 2, False, True
     # Each run begins with new hosts.
     once = False

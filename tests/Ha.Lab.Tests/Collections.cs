@@ -1,9 +1,9 @@
-// A lab mostly waits: two of them side by side on two cores. None is judged by how long something takes.
+// For "./test NAME". The tiers run one test at a time in each process, and several processes side by side.
 [assembly: CollectionBehavior(MaxParallelThreads = 2)]
 
 namespace Ha.Lab.Tests
 {
-    /// <summary>Tests that run with no lab beside them: a board's patience ends when its machine is too busy.</summary>
+    /// <summary>Tests that change the environment of their process, or the build that other tests use.</summary>
     [CollectionDefinition("alone", DisableParallelization = true)]
     public sealed class Alone;
 }

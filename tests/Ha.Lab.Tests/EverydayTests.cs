@@ -2,7 +2,6 @@ namespace Ha.Lab.Tests;
 
 /// <summary>Clusters with default settings on Debian hosts with systemd-networkd, through pauses, power cuts, hung
 /// hosts, pulled cables and hung disks.</summary>
-[Collection("alone")]
 [Requires(Need.Lab, Need.Debian12Hosts), Trait("Tier", "full/fencing")]
 public sealed class EverydayTests
 {

@@ -1,7 +1,7 @@
 namespace Ha.Lab.Tests;
 
-/// <summary>The faults of `lab faults`, on clusters that differ from the usual one of three hosts, a 1 s token and an
-/// immediate power switch.</summary>
+/// <summary>The faults of `lab faults`, on clusters that differ from the usual one of three hosts, the default token
+/// and an immediate power switch.</summary>
 [Requires(Need.Lab, Need.Corosync)]
 public abstract class FaultMatrixTests(Engine engine)
 {
@@ -31,7 +31,7 @@ public abstract class FaultMatrixTests(Engine engine)
     }
 }
 
-// xunit runs two classes side by side, but not two tests of one class.
+// Two classes, so that the engines run side by side.
 [Trait("Tier", "full/matrix")]
 public sealed class EmbeddedFaultMatrixTests() : FaultMatrixTests(Engine.Embedded);
 

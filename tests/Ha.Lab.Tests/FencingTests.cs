@@ -2,7 +2,6 @@ namespace Ha.Lab.Tests;
 
 /// <summary>Fence agents from the packages against devices that stop a host of the lab for real; the tool judges by the
 /// host's first process.</summary>
-[Collection("alone")]
 [Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/fencing")]
 public sealed class FencingTests
 {

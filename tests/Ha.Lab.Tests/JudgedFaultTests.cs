@@ -5,7 +5,7 @@ namespace Ha.Lab.Tests;
 public sealed class JudgedFaultTests
 {
     [Fact]
-    public void One_failover_works_on_corosync() => Judge(Engine.Corosync, "3000", ["host-killed"]);
+    public void One_failover_works_on_corosync() => Judge(Engine.Corosync, ["host-killed"]);
 
     [Theory, Trait("Tier", "full/lab")]
     [InlineData(Engine.Embedded, "host-killed", "host-cut", "host-deaf", "host-mute", "cable-pulled", "coordinator-killed")]
@@ -13,11 +13,11 @@ public sealed class JudgedFaultTests
     [InlineData(Engine.Corosync, "host-killed", "host-cut", "host-deaf", "host-mute", "cable-pulled", "coordinator-killed")]
     [InlineData(Engine.Corosync, "corosync-killed", "service-killed", "drain", "move", "program-killed")]
     public void An_address_and_its_server_are_never_on_two_hosts_and_the_right_host_is_fenced(
-        Engine engine, params string[] faults) => Judge(engine, "1000", faults);
+        Engine engine, params string[] faults) => Judge(engine, faults);
 
-    private static void Judge(Engine engine, string tokenMs, string[] faults)
+    private static void Judge(Engine engine, string[] faults)
     {
-        var (code, output) = Lab.Tool("faults", engine, ["--runs", "1", "--token", tokenMs, .. faults]);
+        var (code, output) = Lab.Tool("faults", engine, ["--runs", "1", .. faults]);
         Assert.True(code == 0, output);
     }
 }

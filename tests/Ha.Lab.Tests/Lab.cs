@@ -8,9 +8,6 @@ namespace Ha.Lab.Tests;
 /// </summary>
 internal sealed class Lab : IDisposable
 {
-    // Long enough that a busy machine does not look like a failed host. `lab faults` covers fast failure detection.
-    private const int TokenMs = 3000;
-
     private readonly string _prefix;
     private readonly int _hosts;
 
@@ -22,8 +19,9 @@ internal sealed class Lab : IDisposable
     public static (int Code, string Output) Tool(string name, Engine engine, params string[] words)
     {
         string[] arguments = ["--engine", NameOf(engine), name, "--prefix", NewPrefix(), .. words];
-        var (code, output) = Run(Path.Combine(Root, "deploy/lab/lab"), arguments);
-        return (code, code == 0 ? output : $"lab {string.Join(' ', arguments)} exited with {code}\n{output}");
+        var token = $"HA_LAB_TOKEN={DefaultTokenMs(engine)}";
+        var (code, output) = Run("/usr/bin/env", [token, Path.Combine(Root, "deploy/lab/lab"), .. arguments]);
+        return (code, code == 0 ? output : $"{token} lab {string.Join(' ', arguments)} exited with {code}\n{output}");
     }
 
     /// <summary>A journey of the package on two Debian hosts of their own.</summary>
@@ -51,7 +49,7 @@ internal sealed class Lab : IDisposable
             lab.Command("down");
             var (code, output) = Run(
                 Path.Combine(Root, "deploy/lab/lab"),
-                ["--prefix", lab._prefix, "--engine", NameOf(engine), "up", $"{hosts}", "--token", $"{TokenMs}"]);
+                ["--prefix", lab._prefix, "--engine", NameOf(engine), "up", $"{hosts}", "--token", "default"]);
             Assert.True(code == 0, output);
             lab.Until("one coordinator on all hosts", lab.HasOneCoordinator);
             return lab;
@@ -202,6 +200,9 @@ internal sealed class Lab : IDisposable
             .Select(host => $"n{host}")];
 
     public void Dispose() => Command("down");
+
+    // The lost-after of a new cluster, and corosync's token. With less, a busy machine looks like a failed host.
+    private static int DefaultTokenMs(Engine engine) => engine == Engine.Embedded ? 8000 : 3000;
 
     private static string NameOf(Engine engine) => engine == Engine.Embedded ? "embedded" : "corosync";
 

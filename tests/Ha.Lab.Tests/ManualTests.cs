@@ -38,6 +38,9 @@ public sealed class ManualTests(ITestOutputHelper log)
     [Fact, Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/manual")]
     public void What_developers_type_works_in_the_source() => Play("source");
 
+    [Fact, Requires(Need.Lab, Need.Corosync, Need.Postgres, Need.Promtool), Trait("Tier", "full/scenarios")]
+    public void Each_fault_scenario_works_in_its_smallest_form() => Play("scenarios");
+
     internal static void Play(string part)
     {
         var (code, output) = Lab.Manual("--prefix", Lab.NewPrefix(), part);

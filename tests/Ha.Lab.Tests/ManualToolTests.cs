@@ -4,6 +4,6 @@ namespace Ha.Lab.Tests;
 [Collection("alone")]
 public sealed class ManualToolTests
 {
-    [Fact, Requires(Need.Lab, Need.Corosync), Trait("Tier", "full/benchmarks")]
+    [Fact, Requires(Need.Lab, Need.Corosync), Trait("Tier", "release/benchmarks")]
     public void Each_tool_works_in_its_smallest_form() => ManualTests.Play("tools");
 }

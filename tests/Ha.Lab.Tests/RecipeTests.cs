@@ -12,15 +12,15 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.ProductionHosts), Trait("Tier", "full/databases")]
     public void PostgreSQL_keeps_its_backups_consumers_and_second_site() => ManualTests.Play("production");
 
-    [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "full/manual")]
+    [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "release/guests")]
     public void A_container_fails_over_and_a_virtual_machine_migrates() => ManualTests.Play("guests");
 
-    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/drbd")]
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/drbd")]
     public void An_NFS_client_on_DRBD_keeps_writing_through_every_fault() => ManualTests.Play("drbd");
 
-    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/shared-disk")]
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/shared-disk")]
     public void With_SBD_only_one_node_writes_to_a_shared_disk() => ManualTests.Play("shared-disk");
 
-    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/scsi")]
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/scsi")]
     public void With_fence_scsi_only_one_node_writes_to_an_iSCSI_disk() => ManualTests.Play("scsi");
 }

@@ -5,41 +5,40 @@ using Xunit.Sdk;
 
 namespace Ha.Lab.Tests;
 
-/// <summary>The build of the last release. HA_RELEASED_PROGRAM may name a directory with its program and
-/// ha.deb. Otherwise the release is built once from the git history into artifacts/released.</summary>
+/// <summary>The builds of earlier releases. Each is built once from the git history, into a directory with the name of
+/// its commit under artifacts/released, or under HA_RELEASED_BUILDS. It holds the program and ha.deb.</summary>
+/// <remarks>tests/runner/prepare.py reads the two commits from this file.</remarks>
 internal static class ReleasedBuild
 {
-    public const string Commit = "eee7e06";
+    /// <summary>The last release.</summary>
+    public const string Commit = "33feb6f";
 
-    private const string Variable = "HA_RELEASED_PROGRAM";
+    public const string BeforeNodeKeys = "eee7e06";
 
-    private static string Cache => Path.Combine(Repository.Root, "artifacts/released", Commit);
-
-    private static string? Given => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path ? path : null;
+    private const string Variable = "HA_RELEASED_BUILDS";
 
     /// <summary>Why the build is not available, or null if it is.</summary>
-    public static string? WhyMissing() => Given is not null || File.Exists($"{Cache}/ha") || IsInHistory() ? null
-        : $"needs commit {Commit} in the git history (git fetch --unshallow), or its build in {Variable}";
+    public static string? WhyMissing(string commit = Commit) =>
+        File.Exists($"{DirectoryOf(commit)}/ha.deb") || IsInHistory(commit) ? null
+            : $"needs commit {commit} in the git history (git fetch --unshallow), or its build under {Variable}";
 
     /// <summary>Returns the directory of the build, and builds it first if necessary.</summary>
-    public static string Prepare()
+    public static string Prepare(string commit = Commit)
     {
-        if (Given is { } given)
-        {
-            Assert.True(File.Exists($"{given}/ha"), $"{Variable} is {given}, but {given}/ha does not exist");
-            return Path.GetFullPath(given);
-        }
-
-        var (code, output) = Run($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/build-release", Commit, Cache);
-        Assert.True(code == 0, $"the build of {Commit} failed:\n{output}");
-        return Cache;
+        var (code, output) = Run($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/build-release", commit, DirectoryOf(commit));
+        Assert.True(code == 0, $"the build of {commit} failed:\n{output}");
+        return DirectoryOf(commit);
     }
 
-    private static bool IsInHistory()
+    private static string DirectoryOf(string commit) => Path.GetFullPath(
+        Path.Combine(Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } path ? path : "artifacts/released", commit),
+        Repository.Root);
+
+    private static bool IsInHistory(string commit)
     {
         try
         {
-            return Run("git", "-C", Repository.Root, "cat-file", "-e", $"{Commit}^{{commit}}").Code == 0;
+            return Run("git", "-C", Repository.Root, "cat-file", "-e", $"{commit}^{{commit}}").Code == 0;
         }
         catch (Win32Exception)
         {
@@ -66,13 +65,15 @@ public enum Build
     Current,
 }
 
-/// <summary>One row with the released commit, which is skipped if its build is not available.</summary>
+/// <summary>One row with a released commit, which is skipped if its build is not available.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class FromReleaseAttribute : DataAttribute
 {
-    public FromReleaseAttribute() => Skip = ReleasedBuild.WhyMissing();
+    public FromReleaseAttribute(string commit) => (Commit, Skip) = (commit, ReleasedBuild.WhyMissing(commit));
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[ReleasedBuild.Commit]];
+    public string Commit { get; }
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => [[Commit]];
 }
 
 /// <summary>One row for each <see cref="Build"/>. The rows are skipped if the released build is not available.

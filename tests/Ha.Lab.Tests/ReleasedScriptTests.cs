@@ -70,7 +70,7 @@ public sealed class ReleasedScriptTests : IDisposable
     private IEnumerable<string> Replay(Lab lab, string release, string line, string recorded)
     {
         var (facts, output) = Run(lab, line);
-        var (note, isLatest) = (line.Split("  # ").ElementAtOrDefault(1) ?? "", release == ReleasedBuild.Commit);
+        var (note, isLatest) = (line.Split("  # ").ElementAtOrDefault(1) ?? "", release == ReleasedBuild.BeforeNodeKeys);
         var expected = recorded.Trim().Split(' ');
         var effects = expected.Where(fact => fact.StartsWith('@'));
         var warning = note.Split("differs: ").ElementAtOrDefault(1);

@@ -1,6 +1,5 @@
 namespace Ha.Lab.Tests;
 
-[Collection("alone")]
 [Requires(Need.Lab), Trait("Tier", "full/soak")]
 public sealed class SoakTests
 {

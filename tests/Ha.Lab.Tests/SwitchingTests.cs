@@ -8,6 +8,6 @@ public sealed class SwitchingTests
     [InlineData("switching-12")]
     public void Services_keep_running_and_the_tools_keep_their_effect(string part) => ManualTests.Play(part);
 
-    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "full/drbd")]
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/drbd")]
     public void A_file_system_on_DRBD_stays_mounted() => ManualTests.Play("switching-drbd");
 }

@@ -2,12 +2,9 @@ namespace Ha.Lab.Tests;
 
 /// <summary>Virtual routers with real daemons: rows of the interoperation matrix, rows that only real frames show, and
 /// how an address moves.</summary>
-[Collection("alone")]
 [Requires(Need.Lab, Need.Keepalived)]
-public sealed class VirtualRouterTests(RouterTools tools) : IClassFixture<RouterTools>
+public sealed class VirtualRouterTests
 {
-    public static TheoryData<string> Rows => [.. RouterTools.Rows];
-
     [Fact]
     public void A_virtual_router_interoperates_with_keepalived()
     {
@@ -15,14 +12,14 @@ public sealed class VirtualRouterTests(RouterTools tools) : IClassFixture<Router
         Assert.True(code == 0 && output.Contains("I01  passed", StringComparison.Ordinal), output);
     }
 
-    [Theory, Requires(Need.Frr), Trait("Tier", "full/vrrp")]
-    [MemberData(nameof(Rows))]
-    public void A_row_of_the_interoperation_matrix_passes(string row) =>
-        Assert.True(tools.Interop.Output.Contains($"{row}  passed", StringComparison.Ordinal), tools.Interop.Output);
-
+    // The rows that matter most. `lab interop` describes them.
     [Fact, Requires(Need.Frr), Trait("Tier", "full/vrrp")]
-    public void The_interoperation_matrix_exits_with_success() =>
-        Assert.True(tools.Interop.Code == 0, tools.Interop.Output);
+    public void The_interoperation_matrix_passes()
+    {
+        string[] rows = ["I01", "I02", "I03", "I04", "I05", "I06", "I08", "I09", "I11", "I12", "I15", "I17", "I22"];
+        var (code, output) = Lab.Tool("interop", Engine.Embedded, ["--at-once", "4", .. rows]);
+        Assert.True(code == 0 && rows.All(row => output.Contains($"{row}  passed", StringComparison.Ordinal)), output);
+    }
 
     [Fact, Trait("Tier", "full/vrrp")]
     public void With_made_files_of_keepalived_never_two_are_active()

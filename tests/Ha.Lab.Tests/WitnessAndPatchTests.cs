@@ -1,7 +1,7 @@
 namespace Ha.Lab.Tests;
 
 /// <summary>PostgreSQL under load on Debian hosts: with a witness and watchdogs, and through reboots.</summary>
-[Trait("Tier", "full/manual")]
+[Trait("Tier", "full/witness")]
 public sealed class WitnessAndPatchTests
 {
     [Theory, Requires(Need.Lab, Need.ManualHosts)]
@@ -16,17 +16,16 @@ public sealed class WitnessAndPatchTests
     [Fact, Requires(Need.Lab, Need.ManualHosts)]
     public void Three_hosts_that_are_patched_together_reboot_in_turn() => Play("patchday", []);
 
-    [Theory, FromRelease, Requires(Need.Lab, Need.ManualHosts)]
+    [Theory, FromRelease(ReleasedBuild.BeforeNodeKeys), Requires(Need.Lab, Need.ManualHosts)]
     public void The_previous_release_with_a_witness_upgrades_and_converts_its_keys_under_load(string commit)
     {
-        var (code, output) = Lab.Script("convert", ["--name", Lab.NewPrefix(), $"{ReleasedBuild.Prepare()}/ha.deb"]);
+        var (code, output) = Lab.Script("convert", ["--name", Lab.NewPrefix(), $"{ReleasedBuild.Prepare(commit)}/ha.deb"]);
         Assert.True(code == 0, $"from {commit}: {output}");
     }
 
-    // Other tests share this machine's cores, so a slow host must not count as failed.
     private static void Play(string script, string[] options)
     {
-        var (code, output) = Lab.Script(script, ["--name", Lab.NewPrefix(), "--lost-after", "3s", .. options]);
+        var (code, output) = Lab.Script(script, ["--name", Lab.NewPrefix(), "--lost-after", "8s", .. options]);
         Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
     }
 }

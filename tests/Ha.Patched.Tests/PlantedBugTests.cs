@@ -62,7 +62,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
         Assert.StartsWith("R2: ", Simulation.Tests.OutageScenes.MajorityIsDestroyed(), StringComparison.Ordinal);
     }
 
-    [Theory, Trait("Tier", "full/sim")]
+    [Theory]
     [MemberData(nameof(AvailabilityBugs))]
     public void A_planted_availability_bug_is_found(PlantedBug bug)
     {
@@ -95,7 +95,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
         });
     }
 
-    [Theory, Trait("Tier", "full/sim")]
+    [Theory]
     [InlineData(PlantedBug.VoteBeforeJoin)]
     [InlineData(PlantedBug.MemberListForks)]
     [InlineData(PlantedBug.LearnerEndsTwoNode)]
@@ -110,7 +110,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output) : IDisposable
         });
     }
 
-    [Theory, Trait("Tier", "full/sim")]
+    [Theory]
     [MemberData(nameof(BugsOfOrdinarySeeds))]
     public void Every_planted_bug_is_found(PlantedBug bug) => Assert.NotNull(PlantedBugTable.Find(bug, Seeds));
 

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace Ha.Patched.Tests;
 
 /// <summary>The seeds are worth something only if they find what was planted.</summary>
-[Collection("one bug at a time"), Trait("Tier", "full/sim")]
+[Collection("one bug at a time")]
 public sealed class PlantedProtocolBugTests(ITestOutputHelper output) : IDisposable
 {
     private const int Seeds = 3000;

@@ -6,7 +6,7 @@ from fnmatch import fnmatchcase
 
 from runner.errors import UsageError
 from runner.paths import TESTS
-from runner.tiers import GATE, ON_DEMAND, Suite, read_suites
+from runner.tiers import GATE, Suite, read_suites
 
 
 @dataclass(frozen=True)
@@ -18,13 +18,20 @@ class Rule:
 class AffectedAreas:
     def __init__(self, text: str, suites: list[Suite]) -> None:
         self._every_area = frozenset(suite.area for suite in suites)
-        regular = [suite for suite in suites if suite.area not in ON_DEMAND]
-        self._words = {"none": set[str](), "all": {suite.area for suite in regular}}
+        self._words = {"none": set[str](), "all": set(self._every_area)}
         self._words |= {area: {area} for area in self._every_area}
-        for suite in regular:
+        for suite in suites:
             self._words.setdefault(suite.project, set()).add(suite.area)
         lines = [(number, line.split()) for number, line in enumerate(text.splitlines(), 1)]
-        self._rules = [self._rule(number, words) for number, words in lines if words and words[0][0] != "#"]
+        self._rules: list[Rule] = []
+        for number, words in lines:
+            match words:
+                case [first, *_] if first.startswith("#"):
+                    pass
+                case [group, "=", *names]:
+                    self._words[group] = set(self._areas(number, names))
+                case [pattern, *names]:
+                    self._rules.append(Rule(pattern, self._areas(number, names)))
 
     @staticmethod
     def read() -> "AffectedAreas":
@@ -52,14 +59,13 @@ class AffectedAreas:
         others = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
         return f"{paths[0]}{unknown}{others} changed"
 
-    def _rule(self, number: int, words: list[str]) -> Rule:
-        pattern, *names = words
+    def _areas(self, number: int, names: list[str]) -> frozenset[str]:
         if not names:
             raise UsageError(f"tests/affected.txt:{number}: The row names no area. Write 'none' for the gate alone.")
         areas: set[str] = set()
         for name in names:
             named = self._words.get(name.removeprefix("-"))
             if named is None:
-                raise UsageError(f"tests/affected.txt:{number}: '{name}' is no area or project of tests/tiers.txt.")
+                raise UsageError(f"tests/affected.txt:{number}: '{name}' is no area, project or group.")
             areas = areas - named if name.startswith("-") else areas | named
-        return Rule(pattern, frozenset(areas))
+        return frozenset(areas)

@@ -26,7 +26,7 @@ def lint(stage: Stage, skips_fail: bool) -> None:
     except NoInstallerError as error:
         if skips_fail:
             raise
-        print(f"SKIPPED lint: {error}")
+        stage.remarks.append(f"   SKIPPED lint: {error}")
         stage.skipped += 1
         return
     lines = (TESTS / "lint/exempt.txt").read_text(encoding="utf8").splitlines()

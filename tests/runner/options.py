@@ -1,13 +1,14 @@
-"""Parses the arguments of ./test full."""
+"""Parses the arguments of ./test full and ./test release."""
 
 import re
 from dataclasses import dataclass
 from pathlib import Path
 
 from runner.errors import UsageError
+from runner.jobs import DEFAULT_SLOTS, MOST_SLOTS
 
 FLAGS = ("--list", "--no-gate", "--resume", "--retry-failed")
-VALUES = {"--changed": "a commit", "--shard": "I/N, such as 1/4", "--package": "a file"}
+VALUES = {"--changed": "a commit", "--shard": "I/N, such as 1/4", "--package": "a file", "--slots": "a number"}
 
 
 @dataclass(frozen=True)
@@ -26,9 +27,11 @@ class FullOptions:
     lists: bool = False
     resumes: bool = False
     retries_failed: bool = False
+    is_release: bool = False
+    slots: int = DEFAULT_SLOTS
 
 
-def parse_full(arguments: list[str], areas: list[str]) -> FullOptions:
+def parse_full(arguments: list[str], areas: list[str], is_release: bool = False) -> FullOptions:
     given = _split(arguments)
     area = given.get("AREA")
     if area is not None and area not in areas:
@@ -47,6 +50,8 @@ def parse_full(arguments: list[str], areas: list[str]) -> FullOptions:
         lists="--list" in given,
         resumes="--resume" in given,
         retries_failed="--retry-failed" in given,
+        is_release=is_release,
+        slots=_slots(given["--slots"]) if "--slots" in given else DEFAULT_SLOTS,
     )
 
 
@@ -74,6 +79,12 @@ def _shard(text: str) -> Shard:
     if not match or not 1 <= int(match[1]) <= int(match[2]):
         raise UsageError(f"--shard needs I/N with I from 1 to N, such as 1/4, not '{text}'.")
     return Shard(int(match[1]), int(match[2]))
+
+
+def _slots(text: str) -> int:
+    if not re.fullmatch(r"[0-9]{1,2}", text) or not 1 <= int(text) <= MOST_SLOTS:
+        raise UsageError(f"--slots needs a number from 1 to {MOST_SLOTS}, not '{text}'.")
+    return int(text)
 
 
 def _package(text: str) -> Path:

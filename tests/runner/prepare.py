@@ -1,61 +1,76 @@
-"""Installs and builds what the tests of a tier need."""
+"""Installs and builds what the tests of an area need."""
 
+import os
+import re
 import shutil
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from runner import conda
-from runner.paths import ARTIFACTS, UNPACKED_PACKAGE
+from runner.paths import ARTIFACTS, TESTS, UNPACKED_PACKAGE
 from runner.stage import FAST_JIT, Stage, StageError
+from runner.tiers import LAB_PROJECT, Suite
+
+Work = Callable[[Stage], None]
 
 LAB = "corosync iproute2 nftables nginx-light openssl procps python3 resource-agents"
 DATABASES = "postgresql-15 mariadb-server mariadb-backup redis-server resource-agents-paf"
 PACEMAKER = "pacemaker pacemaker-cli-utils"
 PATRONI = "patroni etcd-server etcd-client python3-etcd python3-psycopg2"
-STORAGE_TIERS = ("full/drbd", "full/shared-disk", "full/scsi")
+STORAGE_AREAS = ("drbd", "shared-disk", "scsi")
 DEBIAN_PACKAGES = {
     "gate": f"{LAB} {DATABASES} chromium keepalived libpcap0.8",
-    "full/model": "spin gcc libc6-dev",
-    "full/integration": "iproute2 pacemaker-cli-utils prometheus systemd",
-    "full/lab": f"{LAB} curl",
-    "full/soak": f"{LAB} curl",
-    "full/matrix": LAB,
-    "full/pacemaker": f"{LAB} {PACEMAKER} debootstrap",
-    "full/fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
-    "full/vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
-    "full/routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
-    "full/databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest debootstrap curl",
-    "full/packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
-    "full/manual": f"{LAB} debootstrap curl postgresql-client-15 wrk iperf3",
-    **dict.fromkeys(STORAGE_TIERS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs"),
-    "full/benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap",
-    "full/rivals": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI}",
+    "model": "spin gcc libc6-dev",
+    "integration": "iproute2 pacemaker-cli-utils prometheus systemd",
+    "lab": f"{LAB} curl",
+    "scenarios": f"{LAB} {DATABASES} curl prometheus",
+    "soak": f"{LAB} curl",
+    "matrix": LAB,
+    "random": f"{LAB} debootstrap curl e2fsprogs",
+    "pacemaker": f"{LAB} {PACEMAKER} debootstrap",
+    "fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
+    "vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
+    "routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
+    "databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest debootstrap curl",
+    "packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
+    "manual": f"{LAB} debootstrap curl postgresql-client-15",
+    "witness": f"{LAB} debootstrap curl postgresql-client-15",
+    "balancers": f"{LAB} debootstrap curl socat wrk",
+    "guests": f"{LAB} debootstrap curl",
+    **dict.fromkeys(STORAGE_AREAS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs"),
+    "benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap curl wrk iperf3",
+    "rivals": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI}",
 }
-DEBIAN_RELEASES = {
-    "full/fencing": ("bookworm",),
-    "full/packages": ("bookworm", "trixie"),
-    "full/benchmarks": ("bookworm",),
+# The commands that make the root file systems of each area's Debian hosts.
+DEBIAN_12, DEBIAN_13 = (f"env HA_DEBIAN_RELEASE={name} deploy/lab/debian root" for name in ("bookworm", "trixie"))
+ROOTS = {
+    "random": ("deploy/lab/random-faults root",),
+    "pacemaker": ("deploy/lab/manual switching-root", "deploy/lab/manual switching-12-root"),
+    "fencing": (DEBIAN_12,),
+    "databases": ("deploy/lab/manual production-root",),
+    "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root"),
+    **dict.fromkeys(("manual", "witness", "balancers"), ("deploy/lab/manual root",)),
+    "guests": ("deploy/lab/manual guest-root",),
+    **dict.fromkeys(STORAGE_AREAS, ("deploy/lab/kernels root",)),
+    "benchmarks": (DEBIAN_12,),
 }
+# The constants of ReleasedBuild.cs that name the releases which an area upgrades from.
+RELEASES = {"lab": "Commit", "databases": "Commit", "witness": "BeforeNodeKeys"}
 
 
-def install(stage: Stage, tier: str) -> None:
-    """Needs root. Finishes before the tier's tests start, so that it does not compete with them for the CPU."""
-    stage.check("deploy/need", *DEBIAN_PACKAGES[tier].split())
-    for release in DEBIAN_RELEASES.get(tier, ()):
-        stage.check("deploy/lab/debian", "root", env={"HA_DEBIAN_RELEASE": release})
-    if tier == "full/packages":
-        stage.check("deploy/lab/fleet", "root")
-    if tier == "full/manual":
-        stage.check("deploy/lab/manual", "root")
-        stage.check("deploy/lab/manual", "guest-root")
-    if tier == "full/pacemaker":
-        stage.check("deploy/lab/manual", "switching-root")
-        stage.check("deploy/lab/manual", "switching-12-root")
-    if tier in STORAGE_TIERS:
-        stage.check("deploy/lab/kernels", "root")
-    if tier == "full/databases":
-        stage.check("deploy/lab/manual", "production-root")
-        for environment in (conda.MYSQL, *conda.POSTGRES):
-            environment.install(stage)
+def debian_packages(areas: Iterable[str]) -> list[str]:
+    return sorted({package for area in areas for package in DEBIAN_PACKAGES.get(area, "").split()})
+
+
+def steps_for(suite: Suite) -> dict[str, Work]:
+    """The preparations that need root, by name. Each does nothing if its result exists."""
+    if suite.project != LAB_PROJECT:
+        return {"database servers from conda-forge": _install_databases} if suite.area == "databases" else {}
+    steps = {command.removeprefix("env "): _command(*command.split()) for command in ROOTS.get(suite.area, ())}
+    if suite.area in RELEASES:
+        commit = _release(RELEASES[suite.area])
+        steps[f"build of release {commit}"] = _release_build(commit)
+    return steps
 
 
 def build(stage: Stage, targets: list[str]) -> None:
@@ -63,7 +78,7 @@ def build(stage: Stage, targets: list[str]) -> None:
         stage.check("dotnet", "build", target, "-v", "q", "-nologo", "-clp:NoSummary", env=FAST_JIT)
 
 
-def package(stage: Stage, prebuilt: Path | None, is_solution_built: bool) -> None:
+def package(stage: Stage, prebuilt: Path | None) -> None:
     """Builds or copies the Debian package and unpacks it, so that the lab runs the program that users get."""
     copy = ARTIFACTS / prebuilt.name if prebuilt else None
     if prebuilt and copy and not (copy.exists() and copy.samefile(prebuilt)):
@@ -73,12 +88,36 @@ def package(stage: Stage, prebuilt: Path | None, is_solution_built: bool) -> Non
             old.unlink()
     shutil.rmtree(UNPACKED_PACKAGE, ignore_errors=True)
     if not prebuilt:
-        # The build stage has already run the analyzers over the same sources.
-        reuse = {"HA_PACKAGE_REUSES_BUILD": "1"} if is_solution_built else {}
-        stage.check("deploy/package", "quick", env={**FAST_JIT, "RunAnalyzers": "false", **reuse})
+        # The build of the lab's tests has compiled the libraries, and has run the analyzers over the same sources.
+        reuse = {"HA_PACKAGE_REUSES_BUILD": "1", "RunAnalyzers": "false"}
+        stage.check("deploy/package", "quick", env={**FAST_JIT, **reuse})
     built = next(ARTIFACTS.glob("ha_*.deb"), None)
     if built is None:
         raise StageError("deploy/package did not create artifacts/ha_*.deb.")
     if prebuilt:
         stage.check("deploy/pacemaker-tools/build", built.name.split("_")[1])
     stage.check("dpkg-deb", "--extract", built, UNPACKED_PACKAGE)
+
+
+def _command(*words: str) -> Work:
+    return lambda stage: stage.check(*words)
+
+
+def _install_databases(stage: Stage) -> None:
+    for environment in (conda.MYSQL, *conda.POSTGRES):
+        environment.install(stage)
+
+
+def _release(constant: str) -> str:
+    source = (TESTS / LAB_PROJECT / "ReleasedBuild.cs").read_text(encoding="utf8")
+    return str(re.findall(rf'const string {constant} = "(\w+)"', source)[0])
+
+
+def _release_build(commit: str) -> Work:
+    def work(stage: Stage) -> None:
+        directory = Path(os.environ.get("HA_RELEASED_BUILDS") or ARTIFACTS / "released", commit)
+        # Without the commit, the tests that need it say so themselves, and the area's other tests still run.
+        if stage.run("git", "cat-file", "-e", f"{commit}^{{commit}}")[0] == 0:
+            stage.check("tests/Ha.Lab.Tests/mixed/build-release", commit, directory, env=FAST_JIT)
+
+    return work

@@ -1,64 +1,69 @@
-"""Schedules the areas of the full tier, which has too many labs to run them all at once on two cores."""
+"""Runs jobs side by side, in their order, as far as there are free slots."""
 
 import os
 import threading
-from collections.abc import Callable
-from concurrent.futures import Future
-from functools import partial
+from collections.abc import Callable, Sequence
+from concurrent.futures import FIRST_COMPLETED, Future, wait
+from dataclasses import dataclass
+from typing import Any, TypeVar
 
-from runner.tiers import Suite
-
-# These run in virtual time, so they can use the CPU time that the labs leave.
-BACKGROUND = ("full/sim", "full/model")
-VIRTUAL_TIME_PROJECTS = ("Ha.Simulation.Tests", "Ha.Patched.Tests")
 LOWEST_PRIORITY = 19
 
-# These two queues run side by side at the end. The areas that use or rebuild artifacts/ha_*.deb must share a queue.
-# All other areas run alone, because their daemons would be fenced or their devices time out beside further labs.
-LAST_QUEUES = (
-    ("full/benchmarks", "full/rivals", "full/packages", "full/pacemaker"),
-    ("full/vrrp", "full/routed", "full/integration", "full/matrix"),
-)
+T = TypeVar("T")
 
 
-def run_areas(suites: list[Suite], run: Callable[[Suite], None]) -> None:
-    """Runs each suite once, and returns when all have finished."""
-
-    def run_queue(tiers: tuple[str, ...]) -> None:
-        for suite in suites:
-            if suite.tier in tiers:
-                run(suite)
-
-    background = start(partial(run_queue, BACKGROUND), LOWEST_PRIORITY)
-    for suite in suites:
-        if not any(suite.tier in tiers for tiers in (BACKGROUND, *LAST_QUEUES)):
-            run(suite)
-    last = [start(partial(run_queue, tiers)) for tiers in LAST_QUEUES]
-    for queue in (*last, background):
-        queue.result()
+@dataclass(frozen=True)
+class Entry:
+    work: Callable[[], object]
+    slots: int = 1
+    # Each yields whether a preparation has succeeded. After a failure, the work is left out.
+    needs: Sequence[Future[bool]] = ()
 
 
-def is_gate_simulation(suite: Suite) -> bool:
-    return suite.tier == "gate" and suite.project in VIRTUAL_TIME_PROJECTS
+def run_queue(entries: Sequence[Entry], slots: int, niceness: int = 0) -> None:
+    """Returns when all entries have finished.
+
+    An entry that waits for a preparation lets later ones pass. One that waits for slots does not, because a stream of
+    small entries would otherwise hold it back to the end.
+    """
+    waiting = list(entries)
+    running: dict[Future[Any], int] = {}
+    while waiting or running:
+        pending = {need for entry in waiting for need in entry.needs if not need.done()}
+        for entry in [entry for entry in waiting if pending.isdisjoint(entry.needs)]:
+            is_prepared = all(need.result() for need in entry.needs)
+            if is_prepared and sum(running.values()) + entry.slots > slots:
+                break
+            waiting.remove(entry)
+            if is_prepared:
+                running[start(entry.work, niceness)] = entry.slots
+        finished, _ = wait([*running, *pending], return_when=FIRST_COMPLETED)
+        for future in finished & running.keys():
+            del running[future]
+            future.result()
 
 
-def yields_to_others(suite: Suite, suites: list[Suite]) -> bool:
-    """Whether the suite gets only the CPU time that others leave, so that its duration says little about it."""
-    return suite.tier in BACKGROUND and any(other.tier not in BACKGROUND for other in suites)
-
-
-def start(work: Callable[[], None], niceness: int = 0) -> Future[None]:
+def start(work: Callable[[], T], niceness: int = 0) -> Future[T]:
     """Does the work in a daemon thread, so that an interruption does not wait for it."""
-    done: Future[None] = Future()
+    done: Future[T] = Future()
 
     def guarded() -> None:
         try:
             # On Linux the nice value belongs to a thread, and the thread's child processes inherit it.
             os.nice(niceness)
-            work()
-            done.set_result(None)
+            done.set_result(work())
         except Exception as error:
             done.set_exception(error)
 
     threading.Thread(target=guarded, daemon=True).start()
     return done
+
+
+def start_after(earlier: Future[bool] | None, work: Callable[[], bool], niceness: int) -> Future[bool]:
+    """Like start, but begins when the earlier work has ended, whatever its result."""
+
+    def in_turn() -> bool:
+        wait([earlier] if earlier else [])
+        return work()
+
+    return start(in_turn, niceness)

@@ -20,24 +20,24 @@ class Report:
 
     def stage(self, name: str, work: Callable[[Stage], None], record: Callable[[Stage], None] | None = None) -> bool:
         """Runs one stage. Returns whether it succeeded."""
-        print(f"== {name}", flush=True)
-        stage = Stage(name, self._directory / re.sub(r"[ /]", "-", name))
+        self._print(f"== {name}")
+        stage = Stage(name, self._directory / re.sub(r"[ /=]", "-", name))
         stage.directory.mkdir(parents=True)
         self._stages.append(stage)
         start = time.monotonic()
         try:
             work(stage)
         except StageError as error:
-            print(error)
+            stage.remarks.append(str(error))
             stage.failed += 1
         stage.seconds = time.monotonic() - start
         if record:
             record(stage)
         if stage.failed:
-            print(f"   logs: {stage.directory.relative_to(ROOT)}")
+            stage.remarks.append(f"   logs: {stage.directory.relative_to(ROOT)}")
         else:
             shutil.rmtree(stage.directory)
-        print(f"   {name}: {_outcome(stage)} ({stage.seconds:.0f} s)", flush=True)
+        self._print("\n".join([f"   {name}: {_outcome(stage)} ({stage.seconds:.0f} s)", *stage.remarks]))
         return not stage.failed
 
     def adopt(self, stage: Stage) -> None:
@@ -50,7 +50,7 @@ class Report:
         print()
         for stage in self._stages:
             earlier = " (earlier run)" if stage.name in self._adopted else ""
-            print(f"{stage.seconds:6.0f} s  {stage.name:36}  {_outcome(stage)}{earlier}")
+            print(f"{stage.seconds:6.0f} s  {_outcome(stage):22}  {stage.name}{earlier}")
         print(f"{time.monotonic() - self._start:6.0f} s  total")
         passed = sum(stage.passed for stage in self._stages)
         failed = sum(stage.failed for stage in self._stages)
@@ -62,6 +62,11 @@ class Report:
             print(f"To repeat: {command}")
         print(_counts(passed, failed, sum(stage.skipped for stage in self._stages)))
         return 1 if failed else 0
+
+    def _print(self, text: str) -> None:
+        minutes, seconds = divmod(round(time.monotonic() - self._start), 60)
+        # One write, so that the lines of two stages do not mix.
+        print(f"{minutes:3}:{seconds:02} {text}\n", end="", flush=True)
 
 
 def _outcome(stage: Stage) -> str:

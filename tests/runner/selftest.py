@@ -11,10 +11,10 @@ def run_own_tests(stage: Stage, skips_fail: bool) -> None:
     status, output = stage.run(sys.executable, "-B", "-m", "unittest", *discovery)
     stage.passed, stage.failed, stage.skipped = count(output)
     if skips_fail and stage.skipped:
-        print("   SKIPPED, which fails the full tier: the runner's tests need git.")
+        stage.remarks.append("   SKIPPED, which fails the full tier: the runner's tests need git.")
         stage.failed, stage.skipped = stage.failed + stage.skipped, 0
     elif stage.failed:
-        print(f"{tail(output)}\nTo repeat: ./test --runner")
+        stage.remarks.append(f"{tail(output)}\nTo repeat: ./test --runner")
     elif status != 0 or not stage.passed:
         raise StageError(f"{tail(output)}\nThe runner's tests did not finish normally (status {status}).")
 

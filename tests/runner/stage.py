@@ -6,10 +6,11 @@ import signal
 import subprocess
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from runner.paths import ROOT
+from runner.trx import Result
 
 TAIL_LINES = 40
 # The compiler and most test hosts spend much of their time in the JIT compiler. These settings make it cheaper.
@@ -30,6 +31,11 @@ class Stage:
     passed: int = 0
     failed: int = 0
     skipped: int = 0
+    # Of the commands and of the child processes that they waited for, so without daemons and build servers.
+    cpu_seconds: float = 0
+    results: list[Result] = field(default_factory=list)
+    # Printed together when the stage ends, because other stages run meanwhile.
+    remarks: list[str] = field(default_factory=list)
 
     def run(self, *command: str | Path, env: Mapping[str, str] | None = None) -> tuple[int, str]:
         """Runs a command in the checkout's root, appends its output to the log, and returns status and output."""
@@ -54,7 +60,9 @@ class Stage:
             _running.add(process)
             if is_background:
                 _lower_autogroup_priority(process.pid)
-            status = process.wait()
+            _, wait_status, usage = os.wait4(process.pid, 0)
+            status = process.returncode = os.waitstatus_to_exitcode(wait_status)
+            self.cpu_seconds += usage.ru_utime + usage.ru_stime
             _running.remove(process)
             log.seek(start)
             return status, log.read().decode(errors="replace")

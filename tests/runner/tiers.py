@@ -7,8 +7,6 @@ from runner.paths import TESTS
 LAB_PROJECT = "Ha.Lab.Tests"
 # Selection, sharding and timing treat the tiers unit and gate together as one more area.
 GATE = "gate"
-# ./test full leaves these areas out. They run by name, or when --changed finds a change to their own code.
-ON_DEMAND = ("rivals",)
 
 
 @dataclass(frozen=True)
@@ -25,7 +23,11 @@ class Suite:
 
     @property
     def area(self) -> str:
-        return self.tier.removeprefix("full/") if self.tier.startswith("full/") else GATE
+        return self.tier.partition("/")[2] or GATE
+
+    @property
+    def is_release(self) -> bool:
+        return self.tier.startswith("release/")
 
 
 def read_suites() -> list[Suite]:
@@ -38,6 +40,6 @@ def read_suites() -> list[Suite]:
     return [suite for suite in suites if suite.tier != "inner"]
 
 
-def areas() -> list[str]:
-    """The areas of the full tier, in the order in which they run."""
-    return list(dict.fromkeys(suite.area for suite in read_suites() if suite.area != GATE))
+def areas(suites: list[Suite]) -> list[str]:
+    """The areas of these suites without the gate, in the order of the table."""
+    return list(dict.fromkeys(suite.area for suite in suites if suite.area != GATE))

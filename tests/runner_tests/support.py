@@ -9,13 +9,18 @@ from pathlib import Path
 from unittest import mock
 
 from runner.changes import Checkout
+from runner.jobs import Job
 from runner.tiers import Suite
 
 UNIT = Suite("unit", "Ha.Tests", "")
 SIM = Suite("full/sim", "Ha.Tests", "")
 LAB = Suite("full/lab", "Ha.Lab.Tests", "")
-RIVALS = Suite("full/rivals", "Ha.Lab.Tests", "")
+RIVALS = Suite("release/rivals", "Ha.Lab.Tests", "")
 SUITES = [UNIT, SIM, LAB, RIVALS]
+
+
+def whole(suite: Suite, seconds: int = 60, threads: int | None = 1) -> Job:
+    return Job(suite, suite.filter, seconds, threads=threads)
 
 
 class DirectoryTestCase(unittest.TestCase):

@@ -11,7 +11,8 @@ from runner_tests.support import SUITES
 TABLE = """
 # A comment.
 src/Sim/*   sim
-src/*       all -sim
+slow = sim rivals
+src/*       all -slow
 lab/*       Ha.Lab.Tests
 *.md        none
 """
@@ -22,7 +23,7 @@ class RuleTests(unittest.TestCase):
         for path, areas in {
             "src/Sim/deep/a.cs": "gate sim",
             "src/Node/notes.md": "gate lab",
-            "lab/up": "gate lab",
+            "lab/up": "gate lab rivals",
             "README.md": "gate",
             "unknown": "gate lab rivals sim",
         }.items():
@@ -49,8 +50,20 @@ class CommittedTableTests(unittest.TestCase):
     def test_a_test_file_affects_the_areas_of_its_tests(self) -> None:
         for file in TESTS.glob("Ha.*/**/*Tests.cs"):
             path = str(file.relative_to(ROOT))
-            areas = set(re.findall(r'"Tier", "full/([\w-]+)"', file.read_text(encoding="utf8")))
+            areas = set(re.findall(r'"Tier", "(?:full|release)/([\w-]+)"', file.read_text(encoding="utf8")))
             self.assertEqual(set(), areas - self.table.of(path), f"Add these areas to {path} in tests/affected.txt.")
+
+    def test_a_page_that_a_script_reads_affects_the_areas_of_that_script(self) -> None:
+        for file in (TESTS / "Ha.Lab.Tests/manual").rglob("*.txt"):
+            areas = self.table.of(str(file.relative_to(ROOT)))
+            for page in re.findall(r"/usr/share/doc/ha/(docs/[\w-]+\.md)", file.read_text(encoding="utf8")):
+                self.assertFalse(areas - self.table.of(page), f"Add these areas to {page} in tests/affected.txt.")
+
+    def test_each_row_for_the_product_matches_a_file(self) -> None:
+        sources = [path for path in ROOT.glob("src/**/*.*") if not {"bin", "obj"} & set(path.relative_to(ROOT).parts)]
+        used = {rule.pattern for path in sources if (rule := self.table.rule_for(str(path.relative_to(ROOT))))}
+        rows = set(re.findall(r"^src/\S+", (TESTS / "affected.txt").read_text(encoding="utf8"), re.M))
+        self.assertEqual(set(), rows - used, "Correct or delete these rows of tests/affected.txt.")
 
     def test_a_lab_module_affects_the_areas_of_its_importers(self) -> None:
         for file in (ROOT / "deploy/lab").iterdir():

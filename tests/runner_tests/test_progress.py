@@ -2,11 +2,13 @@
 
 from runner.affected import AffectedAreas
 from runner.errors import UsageError
+from runner.jobs import Job
 from runner.progress import Progress
 from runner.stage import Stage
-from runner.tiers import Suite
-from runner_tests.support import LAB, SIM, SUITES, UNIT, RepositoryTestCase
+from runner_tests import support
+from runner_tests.support import SUITES, RepositoryTestCase
 
+JOBS = UNIT, SIM, LAB, _ = [support.whole(suite) for suite in SUITES]
 TABLE = AffectedAreas("sim/* sim\nlab/* lab\n*.md none", SUITES)
 
 
@@ -14,14 +16,14 @@ class ResumeTests(RepositoryTestCase):
     def progress(self) -> Progress:
         return Progress(self.checkout, self.directory / "artifacts/run.json")
 
-    def finish(self, *suites: Suite, failed: int = 0) -> None:
+    def finish(self, *jobs: Job, failed: int = 0) -> None:
         progress = self.progress()
-        for suite in suites:
-            progress.record(Stage(suite.name, self.directory, 1, 1, failed))
+        for job in jobs:
+            progress.record(job, Stage(job.name, self.directory, 1, 1, failed))
 
-    def kept(self, retries_failed: bool = False) -> list[Suite]:
-        verdicts = self.progress().judge(SUITES, TABLE, retries_failed)
-        return [suite for suite in SUITES if verdicts[suite].kept]
+    def kept(self, retries_failed: bool = False) -> list[Job]:
+        verdicts = self.progress().judge(JOBS, TABLE, retries_failed)
+        return [job for job in JOBS if verdicts[job].kept]
 
     def test_only_finished_suites_are_kept(self) -> None:
         self.finish(UNIT, SIM)
@@ -55,10 +57,14 @@ class ResumeTests(RepositoryTestCase):
         self.write("lab/up")
         self.assertEqual([SIM], self.kept())
 
+    def test_a_job_whose_tests_have_changed_runs_again(self) -> None:
+        self.finish(SIM, Job(LAB.suite, "FullyQualifiedName!=Old"))
+        self.assertEqual([SIM], self.kept())
+
     def test_an_edit_during_the_run_is_untested(self) -> None:
         progress = self.progress()
         self.write("lab/up")
-        progress.record(Stage(LAB.name, self.directory, 1, 1))
+        progress.record(LAB, Stage(LAB.name, self.directory, 1, 1))
         self.assertEqual([], self.kept())
 
     def test_a_new_run_drops_only_the_results_of_its_own_suites(self) -> None:

@@ -75,7 +75,7 @@ public sealed class BalancerTrafficTests : IDisposable
         await Holds(hosts[1], true);
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("direct")]
     [InlineData("full-nat")]
     public async Task Connections_and_persistence_outlive_a_returning_server_a_reload_and_a_killed_service(
@@ -123,7 +123,7 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.Equal((0, ""), (service.ExitCode, await director.Run("nft list ruleset")));
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("direct")]
     [InlineData("nat")]
     public async Task Rules_return_after_a_flush_and_clients_of_lost_servers_get_errors_instead_of_timeouts(
@@ -153,7 +153,7 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.Contains("cannot connect to 10.66.0.21:80 (Connection refused)", (await Lan.Vrrp(director, "balancers")).Out, StringComparison.Ordinal);
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task With_full_NAT_the_director_itself_resets_the_connections_of_a_lost_server()
     {
         var (director, servers) = await CreateHosts();
@@ -170,7 +170,7 @@ public sealed class BalancerTrafficTests : IDisposable
         await AssertContinue(flows.FindAll(one => one.Server == "a"));
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("full-nat", "nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }'", "nft delete table inet f")]
     [InlineData("full-nat", "echo 0 > /proc/sys/net/ipv4/conf/e0/forwarding", "echo 1 > /proc/sys/net/ipv4/conf/e0/forwarding")]
     [InlineData("full-nat", "nft 'add table inet f; add chain inet f c { type filter hook forward priority 0; policy drop; }; add rule inet f c tcp dport 80 accept'", "nft add rule inet f c ct status dnat accept")]
@@ -200,7 +200,7 @@ public sealed class BalancerTrafficTests : IDisposable
         await Eventually.TrueAsync(async () => !await IsReported());
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task Scripts_get_their_server_and_names_stay_text_and_host_problems_are_shown()
     {
         var (director, servers) = await CreateHosts();
@@ -239,7 +239,7 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.Contains("now has no server", $"{await Lan.Vrrp(director, "drain w}#* {a}")}", StringComparison.Ordinal);
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_server_that_ignores_new_connections_keeps_its_open_ones_while_its_host_answers_pings()
     {
         var (director, servers) = await CreateHosts();
@@ -258,7 +258,7 @@ public sealed class BalancerTrafficTests : IDisposable
         await AssertContinue(flows.FindAll(one => one.Server == "a"));
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task After_a_restart_one_failed_check_takes_out_only_the_servers_that_were_not_in()
     {
         var (director, servers) = await CreateHosts();
@@ -281,7 +281,7 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.Equal(["a", "c"], (await Lan.Sample(2, s_web, "full-nat")).Order());
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_start_with_an_invalid_file_removes_the_rules_that_no_process_maintains()
     {
         var (director, servers) = await CreateHosts();
@@ -301,7 +301,7 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.DoesNotContain("ha_vrrp_lb_", await TablesAfterInvalidStart(), StringComparison.Ordinal);
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task An_imported_virtual_server_serves_and_its_router_can_track_a_URL()
     {
         await Lan.Create();
@@ -338,7 +338,7 @@ public sealed class BalancerTrafficTests : IDisposable
         await director.Logged("Check 'site' is failing: GET / returned status 500");
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_renamed_balancer_keeps_its_servers_while_their_first_checks_run()
     {
         var (director, servers) = await CreateHosts();
@@ -357,7 +357,7 @@ public sealed class BalancerTrafficTests : IDisposable
         Assert.Equal(["a"], await Lan.Sample(1, s_web, "full-nat"));
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task With_NAT_an_unanswered_attempt_leaves_a_failed_server_and_an_open_connection_stays()
     {
         var (director, servers) = await CreateHosts();

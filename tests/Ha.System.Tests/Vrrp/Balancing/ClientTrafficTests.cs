@@ -22,7 +22,7 @@ public sealed class ClientTrafficTests : IDisposable
         }
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("full-nat", "tcp", false, "input", "tcp dport 8080 drop", "d=failing a=in", LocalProblem)]
     [InlineData("full-nat", "tcp", true, "input", "tcp dport 8080 reject with tcp reset", "d=failing a=in", LocalProblem)]
     [InlineData("full-nat", "udp", false, "input", "udp dport 8080 drop", "d=failing a=in", LocalProblem)]
@@ -68,7 +68,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "d=in a=in");
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("full-nat", "tcp", "forward")]
     [InlineData("full-nat", "udp", "forward")]
     [InlineData("full-nat", "udp", "input")]
@@ -98,7 +98,7 @@ public sealed class ClientTrafficTests : IDisposable
             director, listen, protocol, "the last new connections", async () => Assert.Equal(server.Name, await flow.Server()));
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData(false, "echo 1 > /proc/sys/net/ipv4/ip_forward; ip addr del 10.66.0.100/32 dev lo", "ip addr add 10.66.0.100/32 dev lo")]
     [InlineData(false, "ip addr del 10.66.0.100/32 dev lo", "ip addr add 10.66.0.100/32 dev lo")]
     [InlineData(true, "nft 'add table inet f; add chain inet f c { type filter hook input priority 0; }; add rule inet f c tcp dport 80 reject with tcp reset'", "nft delete table inet f")]
@@ -124,7 +124,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "a=in b=in");
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("tcp")]
     [InlineData("udp")]
     public async Task With_NAT_one_server_whose_replies_bypass_the_director_is_reported_through_changes_of_the_others(
@@ -148,7 +148,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "a=drained b=failing");
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Direct_routing_reaches_the_published_port_of_a_container(bool isIpv6)
@@ -182,7 +182,7 @@ public sealed class ClientTrafficTests : IDisposable
         Assert.Equal(["on-a", "on-d"], (await Lan.Sample(30, listen, "direct")).Distinct().Order());
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("add $(nft list tables) { flags dormant; }")]
     [InlineData("add chain $(nft list tables | cut -d' ' -f2-) first_prerouting { policy drop; }")]
     public async Task A_table_that_was_disabled_without_a_change_of_its_rules_is_restored(string change)
@@ -199,7 +199,7 @@ public sealed class ClientTrafficTests : IDisposable
             async () => await Lan.Sample(1, new IPEndPoint(AddressOf(Vip), 80), "full-nat") is ["a"], details: () => Lan.Logs);
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_local_server_that_passes_its_check_but_does_not_listen_on_the_virtual_IP_is_reported()
     {
         await Lan.Create();
@@ -215,7 +215,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "d=in");
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task Routers_that_accept_no_packets_still_accept_those_of_a_balancer_with_direct_routing()
     {
         await Lan.Create();
@@ -255,7 +255,7 @@ public sealed class ClientTrafficTests : IDisposable
         await HasRules(hosts[0], hasException: false);
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData("udp dport 80 drop", "did not forward")]
     [InlineData("udp sport 80 drop", ReplyProblem)]
     public async Task The_loss_of_an_established_UDP_flow_is_reported(string rule, string problem)
@@ -276,7 +276,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "a=in");
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_UDP_flow_follows_a_new_forwarding_method_and_the_removal_of_its_balancer()
     {
         // This keeps NAT active in the kernel.
@@ -310,7 +310,7 @@ public sealed class ClientTrafficTests : IDisposable
         await AssertAnswer("other .*\n  a .*\n$", "d 10.68.0.1 1");
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_local_route_can_replace_the_address_on_lo()
     {
         await Lan.Create();
@@ -333,7 +333,7 @@ public sealed class ClientTrafficTests : IDisposable
         Assert.Equal(["a"], await Lan.Sample(1, new IPEndPoint(AddressOf(Vip), 80), "direct"));
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_UDP_flow_that_started_without_the_address_is_balanced_after_its_return()
     {
         var (director, listen) = (await CreateUdpHosts(), new IPEndPoint(AddressOf(Vip), 80));
@@ -356,7 +356,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Eventually.EqualAsync("a", flow.Server, () => Lan.Logs);
     }
 
-    [Theory, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Theory, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     [InlineData(false, 21)]
     [InlineData(true, 21)]
     [InlineData(false, 2)]
@@ -378,7 +378,7 @@ public sealed class ClientTrafficTests : IDisposable
         await Lan.Shows(director, "web", "a=in");
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_silent_check_address_resets_no_connection_of_a_server_that_answers()
     {
         await Lan.Create();

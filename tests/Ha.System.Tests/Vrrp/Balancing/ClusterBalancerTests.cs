@@ -35,7 +35,7 @@ public sealed class ClusterBalancerTests
 
     private static readonly IPEndPoint s_web = new(TestLan.AddressOf(TestLan.Vip), 80);
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables, Need.Socat)]
     public async Task Draining_a_server_or_its_node_fails_no_request()
     {
         using var cluster = new Cluster();
@@ -67,7 +67,7 @@ public sealed class ClusterBalancerTests
         Assert.Contains("DEGRADED", await cluster.Ha("status"), StringComparison.Ordinal);
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables, Need.Socat)]
     public async Task A_balancer_is_reloaded_and_adopted_without_a_stop()
     {
         using var cluster = new Cluster();
@@ -103,7 +103,7 @@ public sealed class ClusterBalancerTests
         Assert.Equal("", await host.Run("nft list ruleset"));
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables, Need.Socat)]
     public async Task The_address_leaves_a_director_that_reaches_no_server_and_returns_after_the_repair()
     {
         using var cluster = new Cluster();
@@ -121,7 +121,7 @@ public sealed class ClusterBalancerTests
         Assert.Matches("(?i)stop of vip", cluster.Hosts[1].Log);
     }
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables, Need.Socat)]
     public async Task Missing_UDP_replies_are_still_reported_after_a_restart_and_a_move()
     {
         using var cluster = new Cluster();
@@ -149,7 +149,7 @@ public sealed class ClusterBalancerTests
     }
 
     // Each host has the address on lo, which the router must not take for its own.
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables, Need.Socat)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables, Need.Socat)]
     public async Task A_virtual_router_stops_cleanly_on_a_server_of_direct_routing()
     {
         using var cluster = new Cluster();

@@ -7,7 +7,7 @@ public sealed class PreemptionTests
 {
     private const string TookOver = "'front' changed from backup to active";
 
-    [Fact, Trait("Tier", "full/vrrp"), Requires(Need.Nftables)]
+    [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables)]
     public async Task A_returning_director_preempts_only_once_it_has_a_server_whatever_the_check_interval()
     {
         using var lan = new TestLan();
