@@ -4,6 +4,7 @@ using Ha.Api;
 using Ha.Engine;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Resources.Linux;
 
 namespace Ha.Node.Commands;
 
@@ -73,15 +74,5 @@ internal static class NodeArgument
         };
     }
 
-    private static IPAddress[] Resolve(string host)
-    {
-        try
-        {
-            return Dns.GetHostAddressesAsync(host).WaitAsync(s_resolveTimeout).GetAwaiter().GetResult();
-        }
-        catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
-        {
-            return [];
-        }
-    }
+    private static IPAddress[] Resolve(string host) => HostNames.Resolve(host, s_resolveTimeout);
 }
