@@ -54,9 +54,10 @@ internal static class VrrpRunCommands
         command.SetAction(async (parsed, _) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var host = parsed.GetValue(name) ?? Environment.MachineName;
+            var (path, isNamed) = (parsed.GetValue(file)!, parsed.GetValue(name) is not null);
+            var host = parsed.GetValue(name) ?? VrrpMemberName.In(path);
             var log = new ConsoleLog(parsed.GetValue(debug) ? LogLevel.DebugLevel : LogLevel.InfoLevel);
-            var service = new VrrpService(call, parsed.GetValue(file)!, host, parsed.GetValue(control)!, log);
+            var service = new VrrpService(call, path, host, parsed.GetValue(control)!, log) { IsNamed = isNamed };
             return parsed.GetValue(guarded) is { } guard ? await service.RunGuarded(guard) : service.RunGuard();
         });
         return command;
@@ -109,7 +110,8 @@ internal static class VrrpRunCommands
         command.SetAction(parsed =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var (path, host) = (parsed.GetValue(file)!, parsed.GetValue(name) ?? Environment.MachineName);
+            var path = parsed.GetValue(file)!;
+            var host = parsed.GetValue(name) ?? VrrpMemberName.In(path);
             var (code, plan, _) = Load(call, path, host, parsed.GetValue(allow) ? null : InterfaceAddresses.Of);
             if (plan is { Balancers.Count: > 0 } && Nftables.Program is null)
             {

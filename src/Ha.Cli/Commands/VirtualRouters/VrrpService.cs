@@ -36,6 +36,9 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
     private volatile bool _isEnding;
     private bool _isReloadRequested;
 
+    /// <summary>True if the command line has the host's name.</summary>
+    public bool IsNamed { get; init; }
+
     /// <summary>Runs the VRRP process until SIGTERM or SIGINT.</summary>
     /// <remarks>The handlers stay registered until the shutdown completes, because Ctrl-C arrives twice: directly, and
     /// again from the guard process. An unhandled second signal would abort the clean shutdown.</remarks>
@@ -93,6 +96,7 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
                 return call.Fail(ExitCode.Failed, string.Join("\nha: ", errors));
             }
 
+            VrrpMemberName.Remember(path, host);
             ReportWaiting(file);
             while (file.Runnable.Routers.Count == 0 && !_isEnding)
             {
@@ -169,7 +173,8 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
 
     private int Supervise(RouterFile first)
     {
-        var words = Environment.GetCommandLineArgs();
+        // The second process must be the same member, also if it restarts after a change of the host name.
+        string[] words = [.. Environment.GetCommandLineArgs(), .. IsNamed ? [] : new[] { "--name", host }];
         var program = Environment.ProcessPath!;
         var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
         using var guarded = new GuardedProcess(
