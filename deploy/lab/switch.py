@@ -66,13 +66,16 @@ class Request(socketserver.StreamRequestHandler):
 
 class Switch:
     """The switch of the hosts of one name. fenced has the host of each off and reboot request; on_fence is called with it.
-    requests has the action and the host of each on, off and reboot request."""
+    requests has the action and the host of each on, off and reboot request.
+
+    Two faults can be set: each request about a host waits for delay_s, and the hosts in broken do not start."""
 
     def __init__(self, name: str, address: str, port: int, tool: str = "debian",
                  on_fence: Callable[[str], None] = lambda host: None) -> None:
         self.debian = [os.path.join(os.path.dirname(os.path.abspath(__file__)), tool), "--name", name]
         self.agent, self.fenced, self.on_fence = AGENT % (address, port), [], on_fence
         self.outlets, self.requests = defaultdict(threading.Lock), []
+        self.delay_s, self.broken, self.in_progress = 0, set(), []
         listener = listening_socket(f"{name}-debian", address, port)
         self.server = socketserver.ThreadingTCPServer((address, port), Request, bind_and_activate=False)
         self.server.socket.close()
@@ -80,6 +83,14 @@ class Switch:
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def serve(self, action: str, host: str, answer: Callable[[str], None]) -> None:
+        self.in_progress.append(action)
+        try:
+            time.sleep(0 if action == "monitor" else self.delay_s)
+            self.carry_out(action, host, answer)
+        finally:
+            self.in_progress.remove(action)
+
+    def carry_out(self, action: str, host: str, answer: Callable[[str], None]) -> None:
         """Requests that switch one host take turns. No other request waits."""
         if action == "monitor":
             answer("ok")
@@ -108,7 +119,7 @@ class Switch:
     def power_on(self, host: str) -> bool:
         """Returns when the host has power, while it still boots."""
         boot = threading.Thread(target=subprocess.call, args=([*self.debian, "boot", host[1:]],), daemon=True)
-        if self.status(host) == "off":
+        if host not in self.broken and self.status(host) == "off":
             boot.start()
         while boot.is_alive() and self.status(host) == "off":
             time.sleep(0.05)
