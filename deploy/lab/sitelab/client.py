@@ -8,7 +8,8 @@ import threading
 from labs import LabError
 from pghosts import HERE
 
-from sitelab.cluster import LIMIT_S, VIRTUAL_IP, Cluster
+from sitelab.cluster import Cluster
+from sitelab.site import LIMIT_S, VIRTUAL_IP
 
 
 class Client:

@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterator
 from labs import LabError, wait
 
 from sitelab.client import Client
-from sitelab.cluster import LIMIT_S, Cluster
+from sitelab.cluster import Cluster
+from sitelab.site import LIMIT_S
 
 PAUSES_S = ("2", "5")
 # The largest valid lost-after, and a wait that ends long before it.
