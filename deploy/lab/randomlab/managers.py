@@ -1,0 +1,183 @@
+"""The cluster managers: how each is set up at its default settings, and an administrator's commands."""
+
+import os
+from abc import ABC, abstractmethod
+from contextlib import suppress
+from dataclasses import dataclass
+from xml.etree import ElementTree
+
+from labs import LabError, wait
+from sitelab.site import LIMIT_S, VIRTUAL_IP, Site, address_of
+
+from randomlab.services import PASSWORD, Service
+
+
+@dataclass(frozen=True)
+class Commands:
+    """Shell commands, in which {host} is the host of the step."""
+
+    daemon_pid: str
+    restart_daemon: str
+    move: str
+    unmove: str
+    drain: str
+    undrain: str
+    restart: str
+    apply: str
+    cleanup: str
+    report: str
+
+
+class Manager(ABC):
+    # Whether it checks that a running service answers.
+    notices_hangs: bool
+
+    @abstractmethod
+    def install(self, site: Site) -> None: ...
+
+    @abstractmethod
+    def start(self, site: Site, servers: list[str], service: Service) -> None:
+        """Creates the cluster and its configuration."""
+
+    @abstractmethod
+    def commands(self, service: Service) -> Commands: ...
+
+    @abstractmethod
+    def state(self, site: Site, host: str) -> str:
+        """Returns HEALTHY or another word, or an empty string if the daemon does not answer."""
+
+    @abstractmethod
+    def is_idle(self, site: Site, host: str) -> bool:
+        """Returns whether the cluster has nothing left to do."""
+
+
+class Ha(Manager):
+    notices_hangs = True
+
+    def __init__(self, fence: str = "fence_lab") -> None:
+        self.fence = fence
+
+    def install(self, site: Site) -> None:
+        site.debian("install")
+
+    def start(self, site: Site, servers: list[str], service: Service) -> None:
+        site.form([host for host in site.hosts if host not in servers])
+        if service.secret:
+            site.on("d1", f"ha secret set {service.secret}", f"{PASSWORD}\n")
+        site.on("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} --fence {self.fence}")
+        site.on("d1", "ha apply --no-wait")
+
+    def commands(self, service: Service) -> Commands:
+        flags = "--yes --no-wait"
+        return Commands(
+            daemon_pid="systemctl show -p MainPID --value ha",
+            restart_daemon="systemctl restart ha",
+            move=f"ha move {'db-clone' if service.is_database else 'service'} {flags}",
+            unmove="true",
+            drain=f"ha node drain {{host}} {flags}",
+            undrain=f"ha node undrain {{host}} {flags}",
+            restart=f"ha db restart db {flags}" if service.is_database else "ha restart service --yes",
+            apply='ha config show > next.conf && echo "resources.vip.description = n$RANDOM" >> next.conf'
+            f" && ha apply next.conf {flags}",
+            cleanup=f"ha cleanup {flags}",
+            report="ha status; ha events | tail -n 60",
+        )
+
+    def state(self, site: Site, host: str) -> str:
+        return str(site.get(host, "status").get("state", ""))
+
+    def is_idle(self, site: Site, host: str) -> bool:
+        return site.get(host, "status").get("transition") == "settled"
+
+
+# Pacemaker stays down on a host that is back in time to receive the notice of its own fencing. Real hosts boot more
+# slowly than the lab's.
+COROSYNC_SETUP = """set -e
+(umask 077; printf {key} > /etc/corosync/authkey)
+cat > /etc/corosync/corosync.conf
+mkdir /etc/systemd/system/corosync.service.d
+printf '[Service]\\nExecStartPre=/bin/sleep 10\\n' > /etc/systemd/system/corosync.service.d/boot.conf
+systemctl enable -q corosync pacemaker
+"""
+COROSYNC_CONF = """totem {{
+  version: 2
+  cluster_name: lab
+  crypto_cipher: aes256
+  crypto_hash: sha256
+}}
+quorum {{
+  provider: corosync_votequorum
+  two_node: {two_node:d}
+}}
+logging {{
+  to_syslog: yes
+}}
+nodelist {{
+{nodes}}}
+"""
+# The settings that 'ha init service' writes, and the monitor interval that is usual with Pacemaker.
+PACEMAKER_SETUP = """set -e
+crm_attribute -n priority-fencing-delay -v 15s
+for setting in resource-stickiness=100 migration-threshold=3 failure-timeout=10m priority=1; do
+  crm_attribute -t rsc_defaults -n "${setting%=*}" -v "${setting#*=}"
+done
+cibadmin --replace -o resources --xml-pipe
+"""
+PACEMAKER_RESOURCES = """<resources>
+<primitive id="power" class="stonith" type="fence_lab"><instance_attributes id="power-p">
+  <nvpair id="power-hosts" name="pcmk_host_list" value="{hosts}"/></instance_attributes></primitive>
+<group id="service">
+  <primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip-p">
+    <nvpair id="vip-ip" name="ip" value="{address}"/></instance_attributes>
+    <operations><op id="vip-m" name="monitor" interval="10s"/></operations></primitive>
+  <primitive id="app" class="systemd" type="nginx">
+    <operations><op id="app-m" name="monitor" interval="10s"/></operations></primitive>
+</group></resources>"""
+
+
+class Pacemaker(Manager):
+    """It runs only the web service."""
+
+    notices_hangs = False
+
+    def install(self, site: Site) -> None:
+        nodes = "".join(
+            f"  node {{\n    name: {host}\n    nodeid: {host[1]}\n    ring0_addr: {address_of(host)}\n  }}\n"
+            for host in site.hosts
+        )
+        setup = COROSYNC_SETUP.format(key=os.urandom(128).hex())
+        for host in site.hosts:
+            site.on(host, setup, COROSYNC_CONF.format(nodes=nodes, two_node=len(site.hosts) == 2))
+
+    def start(self, site: Site, servers: list[str], service: Service) -> None:
+        for host in site.hosts:
+            site.on(host, "systemctl start --no-block pacemaker")
+        wait("Pacemaker's election", lambda: self.state(site, "d1") == "HEALTHY", every=2, limit=LIMIT_S)
+        site.on("d1", PACEMAKER_SETUP, PACEMAKER_RESOURCES.format(hosts=" ".join(servers), address=VIRTUAL_IP))
+
+    def commands(self, service: Service) -> Commands:
+        return Commands(
+            daemon_pid="pidof pacemaker-controld",
+            restart_daemon="systemctl restart --no-block pacemaker",
+            move="crm_resource --move -r service",
+            unmove="crm_resource --clear -r service",
+            drain="crm_standby -N {host} -v on",
+            undrain="crm_standby -N {host} -v off",
+            restart="crm_resource --restart -r service",
+            apply="crm_resource -r vip --meta -p note -v n$RANDOM",
+            cleanup="crm_resource --cleanup",
+            report="crm_mon -1rf",
+        )
+
+    def state(self, site: Site, host: str) -> str:
+        with suppress(LabError, ElementTree.ParseError):
+            view = ElementTree.fromstring(site.on(host, "timeout 10 crm_mon -1r --output-as=xml"))
+            nodes = {(one.get("online"), one.get("pending"), one.get("standby")) for one in view.findall("nodes/node")}
+            resources = {(one.get("role"), one.get("failed"), one.get("pending")) for one in view.iter("resource")}
+            has_quorum = view.find("summary/current_dc[@with_quorum='true']") is not None
+            is_whole = nodes == {("true", "false", "false")} and resources <= {("Started", "false", None)}
+            return "HEALTHY" if has_quorum and is_whole else "DEGRADED"
+        return ""
+
+    def is_idle(self, site: Site, host: str) -> bool:
+        return "S_IDLE" in site.on(host, 'timeout 10 crmadmin -S "$(timeout 10 crmadmin -Dq 2>&1)" 2>&1; true')
