@@ -22,6 +22,7 @@ internal static class ResourceJournal
     private const int SecondsBeforeFailure = 120;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan s_lookupTimeout = TimeSpan.FromSeconds(1);
     private static readonly SemaphoreSlim s_slots = new(2);
 
     /// <summary>Answers a request that names a primitive, and has the number of lines as its first word.</summary>
@@ -29,18 +30,19 @@ internal static class ResourceJournal
         Cib cib, string self, HostRequest request, long clusterSeconds, CancellationToken cancel)
     {
         var clockOffset = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() - clusterSeconds;
-        if (ArgumentsOf(cib, self, request, clockOffset) is not { } arguments)
-        {
-            return new HostAnswer(self, HostAnswer.Ok);
-        }
-
         await s_slots.WaitAsync(cancel);
         try
         {
+            var unit = UnitOf(cib, request.Name) is { } configured ? await PrimaryName(configured, cancel) : null;
+            if (ArgumentsOf(cib, self, request, clockOffset, unit) is not { } arguments)
+            {
+                return new HostAnswer(self, HostAnswer.Ok);
+            }
+
             var end = await ChildProcess.Run(
                 Program, [Program, .. arguments], new Dictionary<string, string> { ["LC_ALL"] = "C.UTF-8" }, "",
                 s_timeout, cancel, MaxBytes);
-            var lines = WithoutOldLines(end.Output.Split('\n'), FailedAt(cib, self, request, clockOffset));
+            var lines = WithoutOldLines(OldestFirst(end.Output), FailedAt(cib, self, request, clockOffset));
 
             // With --grep, the exit status is 1 if no line matches.
             return end is { SpawnError: 0, TimedOut: false } && (end.ExitCode == 0 || end.Errors.Length == 0)
@@ -68,6 +70,24 @@ internal static class ResourceJournal
         }
     }
 
+    /// <summary>Reverses the order of the messages. The later lines of a message are indented, and stay after its
+    /// first.</summary>
+    internal static IEnumerable<string> OldestFirst(string output)
+    {
+        var messages = new Stack<List<string>>();
+        foreach (var line in output.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (line[0] != ' ' || messages.Count == 0)
+            {
+                messages.Push([]);
+            }
+
+            messages.Peek().Add(line.TrimEnd('\r'));
+        }
+
+        return messages.SelectMany(lines => lines);
+    }
+
     internal static IEnumerable<string> WithoutOldLines(IEnumerable<string> lines, long? failedAt)
     {
         var at = 0.0;
@@ -81,21 +101,23 @@ internal static class ResourceJournal
         }
     }
 
-    // The unit's name comes from the configuration, so a request can read no other part of the journal.
-    internal static string[]? ArgumentsOf(Cib cib, string self, HostRequest request, long clockOffset)
+    /// <summary>Returns journalctl's arguments, or null if there is nothing to read.</summary>
+    /// <param name="unit">The primary name of the resource's systemd unit; null if it has none.</param>
+    internal static string[]? ArgumentsOf(Cib cib, string self, HostRequest request, long clockOffset, string? unit)
     {
-        if (cib.Configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
-                .FirstOrDefault(one => one.Id == request.Name) is not { } primitive
-            || request.Words is not [var count, ..]
-                || !int.TryParse(count, CultureInfo.InvariantCulture, out var lines))
+        if (PrimitiveOf(cib, request.Name) is not { } primitive || request.Words is not [var count, ..]
+            || !int.TryParse(count, CultureInfo.InvariantCulture, out var lines))
         {
             return null;
         }
 
-        var unit = cib.Configuration.WithTemplate(primitive).Agent is { Class: "systemd" or "service" } agent
-            ? UnitNames.Normalize(agent.Type) : null;
+        // Without --reverse, systemd before 254 applies --lines before --until and --grep. Without --all, a message
+        // with an unprintable byte is replaced by its size.
         string[] common =
-            ["--quiet", "--no-pager", "--no-hostname", "--output=short-unix", $"--lines={Math.Clamp(lines, 1, LogsReply.MaxLines)}"];
+        [
+            "--quiet", "--no-pager", "--no-hostname", "--output=short-unix", "--reverse", "--all",
+            $"--lines={Math.Clamp(lines, 1, LogsReply.MaxLines)}",
+        ];
         string[] OfDaemon(string pattern) => [$"--unit={UnitDropIn.OwnUnit}", $@"--grep=\s{Regex.Escape(primitive.Id)}{pattern}"];
         if (!request.Words.Contains(OfFailure))
         {
@@ -106,6 +128,27 @@ internal static class ResourceJournal
         return FailedAt(cib, self, request, clockOffset) is { } at
             ? [.. common, $"--until=@{at + 2}", .. unit is null ? OfDaemon(", stderr: ") : [$"_SYSTEMD_UNIT={unit}"]]
             : null;
+    }
+
+    private static Primitive? PrimitiveOf(Cib cib, string id) =>
+        cib.Configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .FirstOrDefault(one => one.Id == id);
+
+    // The unit's name comes from the configuration, so a request can read no other part of the journal.
+    private static string? UnitOf(Cib cib, string id) => PrimitiveOf(cib, id) is { } primitive
+        && cib.Configuration.WithTemplate(primitive).Agent is { Class: "systemd" or "service" } agent
+            ? UnitNames.Normalize(agent.Type) : null;
+
+    // The journal knows a unit only by its primary name, and journalctl does not resolve aliases.
+    private static async Task<string> PrimaryName(string unit, CancellationToken cancel)
+    {
+        using var bus = new SystemdBus(SystemdBus.DefaultRunDirectory);
+        using var timeout = new CancellationTokenSource(s_lookupTimeout, TimeProvider.System);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        return bus.IsAvailable && await bus.Connect(limit.Token) is ({ } connection, _)
+            && await UnitLookup.Find(bus, connection, unit, limit.Token)
+                is UnitReply<(string Name, string Path)>.Answered found
+            ? found.Value.Name : unit;
     }
 
     // The failure has the cluster's time, and the journal the host's.
