@@ -21,8 +21,10 @@ internal sealed record Obstacle(string Node, string Resource, string Text, bool 
 /// this.</summary>
 /// <param name="Set">The service.</param>
 /// <param name="Holders">The nodes that run it, or will.</param>
-/// <param name="Nodes">The nodes that could take it over. For a clone, these are all usable nodes but one.</param>
-/// <param name="Obstacles">One for each other node that should be able to, and is not.</param>
+/// <param name="Nodes">The nodes that could take it over. For a clone, these are all usable nodes but one.
+/// Where a takeover needs a promotion, only nodes that can be promoted count.</param>
+/// <param name="Obstacles">One for each other node that should be able to, and is not. An instance that cannot be
+/// promoted is none, because its agent reports the cause.</param>
 internal sealed record FailoverTargets(
     ServiceSet Set, List<string> Holders, List<string> Nodes, List<Obstacle> Obstacles)
 {
@@ -64,6 +66,7 @@ internal sealed record FailoverTargets(
             .ToLookup(ban => ban.Reason.Node);
         bool IsIntended(Reason ban) => ban.Code is Cause.OptIn or Cause.DiscoveryExclusive or Cause.MaintenanceNode
             || (ban.Code == Cause.Location && !measured.Contains(ban.Subject ?? ""));
+        var promotions = PromotionNeeds.Of(cib, set);
         var targets = new FailoverTargets(set, [.. first.ActiveOn.Union(first.Targets)], [], []);
         foreach (var node in online.Where(node => node != holder && !bans[node].Any(ban => IsIntended(ban.Reason))))
         {
@@ -74,7 +77,7 @@ internal sealed record FailoverTargets(
             {
                 targets.Obstacles.Add(obstacle);
             }
-            else if (holder is not null)
+            else if (holder is not null && promotions.TrueForAll(id => PromotionNeeds.IsMet(cib, id, node)))
             {
                 targets.Nodes.Add(node);
             }

@@ -55,6 +55,32 @@ public sealed class DatabaseStatusTests
         Assert.Equal([0d, 1d, 0d], metrics.Of(ClusterMetrics.DatabaseRestart.Name).Select(sample => sample.Value));
     }
 
+    [Theory]
+    [InlineData("ha:mariadb", "Promoted", null, "", "")]
+    [InlineData("ha:mariadb", "Promoted", "-2", "", "")]
+    [InlineData("ha:mariadb", "Promoted", "500", "n2", "n2")]
+    [InlineData("ha:mariadb", "Started", null, "", "n2")]
+    [InlineData("ocf:lab:db", "Promoted", "-INFINITY", "", "")]
+    [InlineData("ocf:lab:db", "Promoted", "10", "n2", "n2")]
+    public void A_primary_and_what_follows_it_can_fail_over_only_to_a_replica_that_can_be_promoted(
+        string agent, string role, string? score, string ofDatabase, string ofFollower)
+    {
+        var world = new PolicyWorld(0);
+        Assert.Equal("ok", world.Do("cluster", Database + $$"""
+            resources.db.agent = "{{agent}}"
+            resources.app.agent = "ocf:lab:app"
+            constraints.location.home { rsc = app, node = n1, score = 50 }
+            constraints.colocation.with { rsc = app, with-rsc = db-clone, with-rsc-role = {{role}}, score = INFINITY }
+            """));
+        Array.ForEach(["join n1 n2", "transient n1 master-db 1000", "settle"], command => world.Do(command, ""));
+        Assert.Equal("ok", world.Apply(new CibChange.SetAttribute("n2", "master-db", score, false, "")));
+        var view = new ReplicaView("n1", world.Cib, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"]);
+        var status = StatusView.Of(view, PolicyEngine.Plan(world.Cib, world.Now), world.Now, null);
+        string TargetsOf(string id) => string.Join(',', status.Resources.Single(one => one.Id == id).CanFailOverTo!);
+        Assert.Equal((ofDatabase, ofFollower), (TargetsOf("db-clone"), TargetsOf("app")));
+        Assert.Matches($"db-clone +{(ofDatabase.Length > 0 ? ofDatabase : "no node")}\n", StatusText.Of(status));
+    }
+
     [Fact]
     public void A_server_that_is_about_to_start_or_is_starting_needs_attention()
     {
