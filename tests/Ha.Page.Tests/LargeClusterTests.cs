@@ -57,6 +57,27 @@ public sealed class LargeClusterTests(Browser browser)
         await Browser.AssertFits(page);
     }
 
+    [Theory, Requires(Need.Chromium)]
+    [InlineData(2, 1280)]
+    [InlineData(5, 1280)]
+    [InlineData(12, 1280)]
+    [InlineData(2, 360)]
+    public async Task Long_node_names_are_shown_whole(int count, int width)
+    {
+        var nodes = Enumerable.Range(1, count)
+            .Select(number => $"nodes.\"PRD-Shop-Application-{number:00}.example.com\".id = {number}\n");
+        var cluster = await PaperCluster.Start(string.Concat(nodes) + """
+            cluster { name = shop, properties.stonith-enabled = false }
+            resources.the-shop-of-the-northern-region-and-its-islands.agent = "ocf:lab:shop"
+            """);
+        await using var open = await OpenPage.Of(cluster, await browser.Open(width));
+        await Expect(open.Page.Locator(".node-name b")).ToHaveCountAsync(count);
+        await Browser.AssertFits(open.Page);
+        await Browser.Picture(open.Page, $"{width}-9-long-names-{count}");
+        Assert.Empty(await open.Page.Locator(".node-name b, .heads span, .id").EvaluateAllAsync<string[]>(
+            "all => all.filter(one => one.scrollWidth > one.clientWidth + 1 || one.scrollHeight > one.clientHeight + 1).map(one => one.textContent)"));
+    }
+
     // Seconds of the page's own thread.
     private static async Task<double> Busy(ICDPSession measure)
     {

@@ -6,13 +6,19 @@ namespace Ha.Cli.Text;
 /// <summary>Formats the table of database servers in <c>ha status</c>.</summary>
 internal static class DatabaseText
 {
-    public static string Of(IReadOnlyList<DatabaseReply> servers) => servers.Count == 0 ? ""
-        : "\n" + Row("DATABASES", "role", "lag", "note") + string.Concat(servers.Select(server => Row(
-            $"  {server.Resource} on {server.Node}", server.Synchronous ? "sync replica" : server.Role,
-            server.LagSeconds is { } lag ? $"{lag} s" : "-", NoteOf(server))));
+    public static string Of(IReadOnlyList<DatabaseReply> servers)
+    {
+        var table = new TextTable(new(22), new(13, Gap: 1), new(7, IsNumber: true));
+        table.Add("DATABASES", "role", "lag", "note");
+        foreach (var server in servers)
+        {
+            table.Add(
+                $"  {server.Resource} on {server.Node}", server.Synchronous ? "sync replica" : server.Role,
+                server.LagSeconds is { } lag ? $"{lag} s" : "-", NoteOf(server));
+        }
 
-    private static string Row(string name, string role, string lag, string note) =>
-        $"{name,-22}  {role,-13} {lag,7}  {note}".TrimEnd() + "\n";
+        return servers.Count == 0 ? "" : $"\n{table}";
+    }
 
     private static string NoteOf(DatabaseReply server) => PlainText.Line(string.Join("; ", new[]
     {

@@ -9,10 +9,15 @@ internal static class ProcedureText
         (reply.Quorate ? "" : "This node has no quorum, so the list may be out of date.\n")
         + (reply.Procedures.Count == 0 ? "No procedure is running or has ended recently.\n" : Table(reply.Procedures));
 
-    public static string Table(IEnumerable<ProcedureReply> procedures) =>
-        Row("PROCEDURES", "state", "since UTC", "user", "step") + string.Concat(
-            procedures.Select(one => Row($"  {one.Key}", one.State, one.Since?[11..19], one.StartedBy, one.Text)));
+    public static string Table(IEnumerable<ProcedureReply> procedures)
+    {
+        var table = new TextTable(new(22), new(9), new(9), new(8));
+        table.Add("PROCEDURES", "state", "since UTC", "user", "step");
+        foreach (var one in procedures)
+        {
+            table.Add($"  {one.Key}", one.State, one.Since?[11..19] ?? "", one.StartedBy, one.Text);
+        }
 
-    private static string Row(string key, string state, string? since, string user, string text) =>
-        $"{key,-22}  {state,-9}  {since,-9}  {user,-8}  {text}\n";
+        return table.ToString();
+    }
 }

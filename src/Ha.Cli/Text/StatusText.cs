@@ -56,15 +56,17 @@ internal static class StatusText
             return;
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\n{"NODES",-NameWidth}  {"state",-13} {"resources",9}  note\n");
+        var table = new TextTable(new(NameWidth), new(13, Gap: 1), new(9, IsNumber: true));
+        table.Add("NODES", "state", "resources", "note");
         foreach (var node in status.Nodes)
         {
             var state = node.State + (node.Coordinator ? " *" : "");
             string[] notes = [node.Coordinator ? "* coordinator" : "", node.Note, VersionNote(status, node)];
             var note = string.Join("; ", notes.Where(part => part.Length > 0));
-            text.Append($"{SymbolOf(node.State)} {node.Name,-(NameWidth - 2)}  {state,-13} {node.Tasks,9}  {note}".TrimEnd()).Append('\n');
+            table.Add($"{SymbolOf(node.State)} {node.Name}", state, $"{node.Tasks}", note);
         }
 
+        text.Append('\n').Append(table);
         AppendSilences(text, status);
     }
 
@@ -90,12 +92,14 @@ internal static class StatusText
             return;
         }
 
-        text.Append(CultureInfo.InvariantCulture,
-            $"\n{"RESOURCES",-NameWidth}  {"agent",-22} {"state",-11} {"on",-12} {"since",-8} failures\n");
+        var table = new TextTable(new(NameWidth), new(22, Gap: 1), new(11, Gap: 1), new(12, Gap: 1), new(8, Gap: 1));
+        table.Add("RESOURCES", "agent", "state", "on", "since", "failures");
         foreach (var resource in status.Resources)
         {
-            AppendResource(text, resource, "");
+            AddResource(table, resource, "");
         }
+
+        text.Append('\n').Append(table);
     }
 
     private static void AppendFailover(StringBuilder text, StatusReply status)
@@ -107,12 +111,14 @@ internal static class StatusText
             let isSingle = service is { Kind: "clone", PromotedOn: [] } || status.NodesTotal < 2
             where service.CanFailOverTo is not null && (checks.Count > 0 || !isSingle)
             let nodes = isSingle ? "-" : service.CanFailOverTo is { Count: > 4 } many ? $"{many.Count} nodes"
-                : string.Join(',', service.CanFailOverTo!.DefaultIfEmpty("no node"))
-            select $"  {service.Id,-(NameWidth - 2)}  {nodes,-22} {string.Join("; ", checks)}".TrimEnd()).ToList();
+                : TextTable.List(service.CanFailOverTo!.DefaultIfEmpty("no node"))
+            select new[] { $"  {service.Id}", nodes, string.Join("; ", checks) }).ToList();
         if (rows.Count > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $"\n{"SERVICES",-NameWidth}  {"can fail over to",-22} check\n");
-            text.AppendJoin('\n', rows).Append('\n');
+            var table = new TextTable(new(NameWidth), new(22, Gap: 1));
+            table.Add("SERVICES", "can fail over to", "check");
+            rows.ForEach(table.Add);
+            text.Append('\n').Append(table);
         }
     }
 
@@ -125,27 +131,26 @@ internal static class StatusText
         _ => "not verified by another node",
     };
 
-    private static void AppendResource(StringBuilder text, ResourceReply resource, string indent)
+    private static void AddResource(TextTable table, ResourceReply resource, string indent)
     {
         var isCollective = resource.Members.Count > 0;
         var name = $"{indent}{(isCollective ? "▾" : SymbolOf(resource))} {resource.Id}";
-        var on = resource.On.Count == 0 ? "-" : string.Join(",", resource.On.Select(node =>
+        var on = resource.On.Count == 0 ? "-" : TextTable.List(resource.On.Select(node =>
             resource.PromotedOn.Contains(node) ? $"{node}^" : node));
         var since = isCollective ? "" : FormatAge(resource.SinceSeconds);
         var agent = isCollective ? resource.Kind : resource.Agent;
         var failures = resource.Cause.Length == 0 ? resource.Failures : $"{resource.Failures}  {resource.Cause}   ha why {resource.Id}";
-        text.Append($"{name,-NameWidth}  {agent,-22} {resource.State,-11} {on,-12} {since,-8} {failures}".TrimEnd()).Append('\n');
+        table.Add(name, agent, resource.State, on, since, failures);
         if (resource.Usage is { } usage)
         {
-            text.Append(CultureInfo.InvariantCulture,
-                $"{indent}    on {usage.On}: {usage.Processes} {(usage.Processes == 1 ? "process" : "processes")}, ");
-            text.Append(CultureInfo.InvariantCulture,
-                $"{usage.MemoryBytes / 1e6:0.0} MB of memory, {usage.ProcessorSeconds:0.0} s of CPU time, running for {FormatAge((long)usage.AgeSeconds)}\n");
+            var processes = $"{usage.Processes} {(usage.Processes == 1 ? "process" : "processes")}";
+            table.AddLine(string.Create(CultureInfo.InvariantCulture,
+                $"{indent}    on {usage.On}: {processes}, {usage.MemoryBytes / 1e6:0.0} MB of memory, {usage.ProcessorSeconds:0.0} s of CPU time, running for {FormatAge((long)usage.AgeSeconds)}"));
         }
 
         foreach (var member in resource.Members)
         {
-            AppendResource(text, member, indent + "  ");
+            AddResource(table, member, indent + "  ");
         }
     }
 

@@ -89,26 +89,18 @@ internal static class WhyText
             return;
         }
 
-        const int Width = 11;
-        string Label(string code, string reason) => isVerbose ? $"{reason} [{code}]" : reason;
-        var label = Math.Max(30, rows.Count == 0 ? 0 : rows.Max(row => Label(row.Code, row.Text).Length) + 2);
-        text.Append(CultureInfo.InvariantCulture, $"\n{"Scores".PadRight(label)}  ");
-        text.Append(string.Concat(why.Scores.Select(score => score.Node.PadLeft(Width)))).Append('\n');
+        string Label(string code, string reason) => isVerbose ? $"  {reason} [{code}]" : $"  {reason}";
+        var table = new TextTable([new(30, Gap: 4), .. why.Scores.Select(_ => new TextColumn(9, IsNumber: true))]);
+        table.Add(["Scores", .. why.Scores.Select(score => score.Node), ""]);
         foreach (var row in rows)
         {
-            text.Append(CultureInfo.InvariantCulture, $"  {Label(row.Code, row.Text).PadRight(label)}");
-            foreach (var score in why.Scores)
-            {
-                var part = score.Parts.FirstOrDefault(part =>
-                    (part.Code, part.Text, part.Source) == (row.Code, row.Text, row.Source));
-                text.Append((part?.Score ?? "·").PadLeft(Width));
-            }
-
-            text.Append(row.Source.Length == 0 ? "\n" : $"   {row.Source}\n");
+            var scores = why.Scores.Select(score => score.Parts.FirstOrDefault(part =>
+                (part.Code, part.Text, part.Source) == (row.Code, row.Text, row.Source))?.Score ?? "·");
+            table.Add([Label(row.Code, row.Text), .. scores, $" {row.Source}"]);
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"  {"total".PadRight(label)}");
-        text.Append(string.Concat(why.Scores.Select(score => score.Total.PadLeft(Width)))).Append('\n');
+        table.Add(["  total", .. why.Scores.Select(score => score.Total), ""]);
+        text.Append('\n').Append(table);
     }
 
     private static void AppendList(StringBuilder text, string title, IReadOnlyList<string> lines)

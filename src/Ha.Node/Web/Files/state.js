@@ -56,6 +56,7 @@ function show(status) {
   nodesTitle.textContent = status.nodes.length > 0 ? 'Nodes' : 'No nodes';
   const isCrowd = status.nodes.length > crowd;
   nodes.classList.toggle('crowd', isCrowd);
+  nodes.style.setProperty('--name', `${Math.max(0, ...status.nodes.map(node => node.name.length))}ch`);
   fill(nodes, status.nodes.map(node => card(node, isCrowd)));
   picture.show(status, 0);
   showDatabases(status.databases ?? []);
