@@ -50,6 +50,9 @@ internal static class HostRequestKind
     public const string ReachAddresses = "reach-addresses";
     public const string PortStep = "port-step";
     public const string Command = "command";
+
+    /// <summary>Only records in the audit log that the client writes a backup.</summary>
+    public const string Backup = "backup";
 }
 
 /// <summary>One node's answer to a <see cref="HostRequest"/>.</summary>

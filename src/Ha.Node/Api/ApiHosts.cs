@@ -50,7 +50,9 @@ internal sealed class ApiHosts(INodeGateway node, ApiChanges changes, AccessLog 
                     .Where(word => word is { Length: > 0 })));
         }
 
-        await (node.HostService?.FromClient(request, principal, context.RequestAborted) is { } answers
+        var answers = request.Kind == HostRequestKind.Backup ? Task.FromResult<HostAnswer[]>([])
+            : node.HostService?.FromClient(request, principal, context.RequestAborted);
+        await (answers is not null
             ? ApiServer.Write(context, new HostsReply { Answers = await answers }, ReplyJson.Default.HostsReply)
             : ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,

@@ -101,6 +101,7 @@ internal static class BackupCommands
                 return call.Fail(ExitCode.Refused, $"{path} exists and is not a tar archive, so the backup does not overwrite it. Choose another name, or move the file.");
             }
 
+            await Audit(call, path, cancel);
             var archive = BackupFile.Of(
                 cib, DirectoryOf(parsed.GetValue(config)), settings.StateDirectory, TimeProvider.System.GetUtcNow(),
                 state.Node);
@@ -116,6 +117,16 @@ internal static class BackupCommands
             return ExitCode.Ok;
         });
         return command;
+    }
+
+    // A missing audit record must not cost the administrator a backup.
+    private static async Task Audit(Invocation call, string path, CancellationToken cancel)
+    {
+        var request = new HostRequest(HostRequestKind.Backup) { Name = Path.GetFullPath(path) };
+        if ((await HostRequests.Send(call, request, cancel)).Error is { } error)
+        {
+            call.Note($"Warning: this backup may be missing from the audit log. {error.Text}");
+        }
     }
 
     // A backup replaces only an earlier archive or an empty file. A tar header has its magic at offset 257.

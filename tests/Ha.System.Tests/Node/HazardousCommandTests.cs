@@ -2,6 +2,7 @@ using Ha.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Node.Api;
 using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
@@ -53,6 +54,18 @@ public sealed class HazardousCommandTests
         Assert.StartsWith("name = n1", await File.ReadAllTextAsync(config), StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, (await CommandLine.Run(node, "backup", archive, "--config", config)).Code);
         Assert.Equal(ExitCode.Ok, (await CommandLine.Run(node, "backup", archive, "--config", config)).Code);
+    }
+
+    [Fact, Requires(Need.Root)]
+    public async Task A_backup_is_recorded_in_the_audit_log()
+    {
+        var lines = new List<string>();
+        var log = new AccessLog((_, line) => lines.Add(line), TimeProvider.System);
+        await using var node = await TestNode.Start(log: log);
+        var (config, archive) = (await WriteSettings(node), $"{node.Folder}/backup.tar");
+        var (code, _, error) = await CommandLine.Run(node, "backup", archive, "--config", config);
+        Assert.Equal((ExitCode.Ok, ""), (code, error));
+        Assert.Equal($"root requested: backup {archive}", Assert.Single(lines));
     }
 
     [Fact]
