@@ -37,15 +37,29 @@ internal static class NameLookup
             : NotFoundMessage("node", name, names);
     }
 
+    /// <summary>Returns the full name of the only node that a short name can mean; otherwise the name itself.</summary>
+    public static string FullNodeName(Cib cib, string name)
+    {
+        var names = cib.Configuration.Nodes.Select(node => node.Name)
+            .Union(MemberList.Of(cib.Configuration)?.Members.Select(member => member.Name) ?? []).ToList();
+        return !names.Contains(name) && Abbreviated(name, names) is [var only] ? only : name;
+    }
+
     /// <summary>Returns the error for an unknown name, with the closest match or a list of the known names.</summary>
     public static string NotFoundMessage(string kind, string name, IReadOnlyList<string> known)
     {
-        var nearest = name.Length > UserText.MaxNameLength ? null : Nearest(name, known);
+        var nearest = name.Length > UserText.MaxNameLength ? null
+            : Abbreviated(name, known) is [_, ..] longer ? string.Join(" or ", longer.Take(MaxListed))
+            : Nearest(name, known);
         var hint = nearest is not null ? $"Did you mean {nearest}?"
             : known.Count == 0 ? $"No {kind} is configured."
             : $"Known names: {string.Join(", ", known.Take(MaxListed))}{(known.Count > MaxListed ? $" and {known.Count - MaxListed} more" : "")}.";
         return $"There is no {kind} '{UserText.Printable(name)}'. {hint}";
     }
+
+    // Like a host name, a short name ignores case and omits whole labels. So n1 never means n10.
+    private static List<string> Abbreviated(string name, IEnumerable<string> known) =>
+        [.. known.Where(full => $"{full}.".StartsWith($"{name}.", StringComparison.OrdinalIgnoreCase))];
 
     // Names are short, so an edit distance of 1 is accepted even for a two-letter name.
     private static string? Nearest(string name, IEnumerable<string> known) => known

@@ -47,7 +47,7 @@ internal static class Arguments
     /// <summary>Creates an option whose value is a node or resource name, with shell completion.</summary>
     public static Option<string> NameOption(string name, string description)
     {
-        var option = new Option<string>(name) { Description = description };
+        var option = new NamingOption(name) { Description = description };
         option.Validators.Add(result =>
         {
             if (result.Tokens.Count > 0 && !IsName(result.Tokens[0].Value))
@@ -65,7 +65,7 @@ internal static class Arguments
     /// <summary>Creates an argument that is a node or resource name, with shell completion.</summary>
     public static Argument<string> Name(string name, string description)
     {
-        var argument = new Argument<string>(name) { Description = description };
+        var argument = new NamingArgument<string>(name) { Description = description };
         argument.Validators.Add(result =>
         {
             foreach (var token in result.Tokens.Where(token => !IsName(token.Value)))
@@ -80,7 +80,11 @@ internal static class Arguments
     /// <summary>Creates an argument that accepts zero or more node or resource names.</summary>
     public static Argument<string[]> Names(string name, string description)
     {
-        var argument = new Argument<string[]>(name) { Description = description, Arity = ArgumentArity.ZeroOrMore };
+        var argument = new NamingArgument<string[]>(name)
+        {
+            Description = description,
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         argument.Validators.Add(result =>
         {
             foreach (var token in result.Tokens.Where(token => !IsName(token.Value)))
@@ -130,4 +134,8 @@ internal static class Arguments
     // Uses the same validation as the configuration file, so that every configured name is accepted on the command
     // line.
     private static bool IsName(string text) => NameChecks.Problem(text) is null;
+
+    private sealed class NamingOption(string name) : Option<string>(name), INameSymbol;
+
+    private sealed class NamingArgument<T>(string name) : Argument<T>(name), INameSymbol;
 }

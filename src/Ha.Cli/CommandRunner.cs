@@ -25,6 +25,11 @@ internal static class CommandRunner
             return ReportUsageErrors(parsed, args, output, error);
         }
 
+        if (await ShortNodeNames.Expand(parsed, args, null) is { } expanded)
+        {
+            parsed = Parse(root, expanded);
+        }
+
         // Disable System.CommandLine's signal handler, which ends a daemon after two seconds and fails on a second
         // signal.
         configuration.ProcessTerminationTimeout = null;
@@ -40,16 +45,27 @@ internal static class CommandRunner
     /// <summary>Runs a client's command line inside the daemon.</summary>
     public static async Task<int> RunInProcess(CommandRoot root, string[] args, InProcessInvocation call)
     {
-        ParseResult parsed;
-        lock (root)
+        ParseResult ParseShared(string[] words)
         {
-            parsed = Parse(root, args);
+            lock (root)
+            {
+                return Parse(root, words);
+            }
+        }
+
+        var parsed = ParseShared(args);
+        if (parsed.Errors.Count > 0)
+        {
+            return ReportUsageErrors(parsed, args, call.Output, call.Error);
+        }
+
+        if (call.Cib is { } cib && await ShortNodeNames.Expand(parsed, args, cib) is { } expanded)
+        {
+            parsed = ParseShared(expanded);
         }
 
         call.ProcessTerminationTimeout = null;
-        return parsed.Errors.Count > 0
-            ? ReportUsageErrors(parsed, args, call.Output, call.Error)
-            : await parsed.InvokeAsync(call);
+        return await parsed.InvokeAsync(call);
     }
 
     /// <summary>Parses a command line. Response files are disabled, so an argument starting with @ is taken

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ha.InformationBase.Model;
 
 namespace Ha.Cli;
 
@@ -25,6 +26,9 @@ internal class InProcessInvocation(bool mayColor) : InvocationConfiguration
     /// <summary>True if the client's role may read logs. The command itself connects with the daemon's
     /// rights.</summary>
     public bool MayReadLogs { get; init; }
+
+    /// <summary>The state in which short node names are looked up; null if the client has done that.</summary>
+    public Cib? Cib { get; init; }
 
     /// <summary>True if the daemon may run this command line in its own process, for any user with at least the viewer
     /// role. This covers the read-only commands and shell completion requests.</summary>

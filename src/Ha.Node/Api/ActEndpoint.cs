@@ -36,7 +36,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
 
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var error = new StringWriter(CultureInfo.InvariantCulture);
-        var caught = new ChangeInterceptor { Output = output, Error = error };
+        var caught = new ChangeInterceptor { Output = output, Error = error, Cib = node.View.Cib };
         var code = await CommandTree.RunInProcess(words, caught);
         if (caught.Captured is not { } wanted)
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api;
 using Ha.Cli;
+using Ha.InformationBase.Model;
 using Ha.Node.Commands;
 using Microsoft.AspNetCore.Http;
 
@@ -13,10 +14,10 @@ namespace Ha.Node.Api;
 /// and ha-front then runs <c>ha</c> itself.</summary>
 internal static class ApiCommands
 {
-    public static Task Run(HttpContext context, AccessRole role) =>
-        ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, (_, body) => Run(context, body, role));
+    public static Task Run(HttpContext context, AccessRole role, Cib cib) =>
+        ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, (_, body) => Run(context, body, role, cib));
 
-    private static async Task Run(HttpContext context, byte[] body, AccessRole role)
+    private static async Task Run(HttpContext context, byte[] body, AccessRole role, Cib cib)
     {
         if (Encoding.UTF8.GetString(body).Split('\0') is not [var color, .. var words]
             || !InProcessInvocation.CanRunInProcess(words))
@@ -31,7 +32,7 @@ internal static class ApiCommands
         string[] line = words[0].StartsWith('[') ? words : [.. words, "--socket", ApiServer.SocketOf(context)];
         var code = await CommandTree.RunInProcess(line, new InProcessInvocation(color == "color")
         {
-            Output = output, Error = error, MayReadLogs = role >= ApiLogs.NeededRole,
+            Output = output, Error = error, MayReadLogs = role >= ApiLogs.NeededRole, Cib = cib,
         });
         await Send(context, code, output.ToString(), error.ToString());
     }
