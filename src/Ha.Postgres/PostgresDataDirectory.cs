@@ -7,6 +7,7 @@ namespace Ha.Postgres;
 /// so they are accessed with that account's privileges rather than as root.</summary>
 internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAccount account)
 {
+    private const string CollectorFile = "current_logfiles";
     private const string RecoveredFile = "ha-recovered";
 
     private const string AutoFile = "postgresql.auto.conf";
@@ -18,6 +19,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     private Fork? _fork;
     private long _launchedAt;
+    private DateTime? _earlierCollector;
 
     private sealed record Fork(int Timeline, ulong At);
 
@@ -168,9 +170,12 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     /// <summary>The file that receives the server's output until its own logging has started.</summary>
     public string StartLog => PathOf("ha-start.log");
 
-    /// <summary>Makes <see cref="ReadLastError"/> ignore what earlier runs have written to the start log.</summary>
-    public void MarkLaunch() =>
+    /// <summary>Makes <see cref="ReadLastError"/> ignore the logs of earlier runs.</summary>
+    public void MarkLaunch()
+    {
         _launchedAt = account.Impersonate(() => new FileInfo(StartLog) is { Exists: true } log ? log.Length : 0);
+        _earlierCollector = CollectorStartedAt;
+    }
 
     /// <summary>Returns the last fatal errors of the server's latest run, or the path of its log if there are
     /// none.</summary>
@@ -189,12 +194,15 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
             : (new List<string>(), default((string?, long))));
     }
 
-    // With logging_collector, the server names its log in current_logfiles, which it removes at each start.
+    private DateTime CollectorStartedAt => account.Impersonate(() => File.GetLastWriteTimeUtc(PathOf(CollectorFile)));
+
+    // With logging_collector, the server names its log in a file. A start that fails early leaves the old one there.
     private string? CollectorLog()
     {
         try
         {
-            return ReadText("current_logfiles").Split('\n').Select(line => line.Split(' ', 2))
+            var text = CollectorStartedAt == _earlierCollector ? "" : ReadText(CollectorFile);
+            return text.Split('\n').Select(line => line.Split(' ', 2))
                 .FirstOrDefault(words => words is ["stderr", _]) is [_, var path] ? PathOf(path) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -205,27 +213,15 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
 
     private string ErrorsIn(string log, long from = 0)
     {
-        var messages = new List<string>();
         try
         {
-            foreach (var line in account.Impersonate(() => LogFile.LastLines(log, from)))
-            {
-                var at = new[] { "FATAL: ", "PANIC: ", "DETAIL: " }
-                    .Select(word => line.IndexOf(word, StringComparison.Ordinal)).Max();
-
-                // Connections that arrive during startup are refused with FATAL too.
-                if (at >= 0 && !line.Contains("the database system is", StringComparison.Ordinal))
-                {
-                    messages.Add(line[at..]);
-                }
-            }
+            return StartErrors.In(account.Impersonate(() => LogFile.LastLines(log, from)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The server failed before it created its log.
+            return "";
         }
-
-        return string.Join(' ', messages.TakeLast(2));
     }
 
     /// <summary>Writes settings to <c>postgresql.auto.conf</c>.</summary>

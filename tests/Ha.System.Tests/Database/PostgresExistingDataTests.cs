@@ -166,6 +166,29 @@ public sealed class PostgresExistingDataTests
         Assert.Contains("backup_label", reason, StringComparison.Ordinal);
     }
 
+    [Theory, Requires(Need.Postgres)]
+    [InlineData(null, "could not access the server configuration file")]
+    [InlineData("no_such_setting = 1", "unrecognized configuration parameter \"no_such_setting\"")]
+    public async Task A_start_that_fails_early_shows_its_own_error_and_not_the_log_of_an_earlier_run(
+        string? setting, string expected)
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await ServerFarm.As(
+            "/bin/sh", "-c", $"cd {farm.DataOf("n1")} && echo 'stderr old.log' > current_logfiles && echo 'FATAL:  old' > old.log");
+        if (setting is null)
+        {
+            File.Delete($"{farm.DataOf("n1")}.conf");
+        }
+        else
+        {
+            farm.Set("n1", setting);
+        }
+
+        var (code, reason, _) = await farm.Order("n1", "start");
+        Assert.Equal(1, code);
+        Assert.Contains(expected, reason, StringComparison.Ordinal);
+    }
+
     [Fact, Requires(Need.Postgres)]
     public async Task A_standby_that_was_left_out_of_a_forced_promotion_can_restart_and_be_adopted()
     {
