@@ -85,7 +85,13 @@ public static class MariadbInspection
         }
 
         var findings = new List<HostFinding>();
-        var configured = await programs.ConfiguredOptions(cancel);
+        var (configured, unreadable) = await programs.ReadOptions(cancel);
+        if (unreadable.Length > 0)
+        {
+            findings.Add(new HostFinding(
+                HostFinding.BadConfigFile, unreadable, "correct that file, or set the resource's 'config' parameter to the right one"));
+        }
+
         if (programs.Dialect.CheckCopySupport(settings, configured) is { Length: > 0 } noCopy)
         {
             findings.Add(new HostFinding(NoCopy, $"the database cannot be copied from or to this host to build a replica: {noCopy}", ""));

@@ -65,6 +65,7 @@ public static class PostgresHostInspection
             findings.AddRange(CheckPermissions(settings, account));
             findings.AddRange(await Version(dataDirectory, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
+            findings.AddRange(account.Impersonate(() => ConfigFile(settings, new PackagedServers())));
             findings.AddRange(Patroni(EnabledUnits));
             findings.AddRange(OwnUnits(EnabledUnits, settings.ConfigFile));
             settings = dataDirectory.RemoteSettings;
@@ -127,9 +128,7 @@ public static class PostgresHostInspection
     };
 
     /// <summary>Returns the port that a postgresql.conf itself sets; null if it sets none or does not exist.</summary>
-    public static string? ConfiguredPort(string file) => !File.Exists(file) ? null : File.ReadLines(file)
-        .Select(line => line.Split('#')[0].Split(['=', ' ', '\t', '\''], StringSplitOptions.RemoveEmptyEntries))
-        .LastOrDefault(words => words is [var name, _] && name.Equals("port", StringComparison.OrdinalIgnoreCase))?[1];
+    public static string? ConfiguredPort(string file) => PackagedServers.Setting(file, "port");
 
     /// <summary>Extracts the major version from <c>--version</c> output, such as "postgres (PostgreSQL) 15.18
     /// (Debian)". Returns empty if there is none.</summary>
@@ -159,6 +158,28 @@ public static class PostgresHostInspection
                 .Select(path => SafeText.Of(Path.GetFileName(path))).Select(unit => new HostFinding(
                     OtherStarter, $"systemd starts {unit} at boot, so a former primary could accept writes outside the cluster's control",
                     $"run 'systemctl disable {unit}'"));
+    }
+
+    /// <summary>Returns a finding if the server would not find its configuration, or would open other data.</summary>
+    internal static HostFinding[] ConfigFile(PostgresSettings settings, PackagedServers packaged)
+    {
+        var file = settings.ConfigFile ?? Path.Combine(settings.Data, PackagedServers.ConfigName);
+        if (File.Exists(file))
+        {
+            return PackagedServers.Setting(file, "data_directory") is ['/', ..] other
+                && !PostgresPrograms.IsSameDirectory(other, settings.Data)
+                ? [new HostFinding(
+                    HostFinding.BadConfigFile,
+                    SafeText.Of($"data_directory is {other} in {file}, but the resource's pgdata is {settings.Data}, so the server cannot start"),
+                    "set both to the same directory")]
+                : [];
+        }
+
+        // An empty data directory gets the file with the copy of the primary's data.
+        return settings.ConfigFile is null && !File.Exists(Path.Combine(settings.Data, "PG_VERSION")) ? []
+            : [new HostFinding(
+                HostFinding.BadConfigFile, $"{file} does not exist, or {settings.User} cannot access it, so the server cannot start",
+                $"set the resource's 'config' parameter to {packaged.ConfigFor(settings.Data) ?? "the path of postgresql.conf"}")];
     }
 
     private static async Task<ValueList<HostFinding>> Version(

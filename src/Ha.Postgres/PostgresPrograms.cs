@@ -44,10 +44,13 @@ internal sealed class PostgresPrograms(
     /// <summary>Returns an error if the configuration file sets another data directory, otherwise empty. That setting
     /// overrides the command line, so the server would open data that is not prepared as a standby.</summary>
     public async Task<string> CheckDataDirectory(CancellationToken cancel) =>
-        await Setting("data_directory", cancel) is ['/', ..] other && other.TrimEnd('/') != settings.Data.TrimEnd('/')
-        && !(FileStatus.Of(other) is { } found && FileStatus.Of(settings.Data)?.IsSameAs(found) == true)
+        await Setting("data_directory", cancel) is ['/', ..] other && !IsSameDirectory(other, settings.Data)
             ? SafeText.Of($"data_directory is {other} in {settings.ConfigFile ?? "postgresql.conf"}, but the resource's pgdata is {settings.Data}. Set both to the same directory")
             : "";
+
+    /// <summary>True if two paths lead to one directory, also through a symbolic link or a bind mount.</summary>
+    public static bool IsSameDirectory(string one, string other) => one.TrimEnd('/') == other.TrimEnd('/')
+        || (FileStatus.Of(one) is { } found && FileStatus.Of(other)?.IsSameAs(found) == true);
 
     /// <summary>Launches the server without waiting for it to be ready. It is detached so that it survives a restart of
     /// the daemon.</summary>

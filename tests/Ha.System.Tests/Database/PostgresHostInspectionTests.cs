@@ -76,6 +76,13 @@ public sealed class PostgresHostInspectionTests
             await ServerFarm.MakeData(data);
             Assert.Equal("", await Look(data));
 
+            var config = Path.Combine(data, "postgresql.conf");
+            File.Move(config, $"{config}.saved");
+            Assert.Contains($"HA2144 {config} does not exist", await Look(data), StringComparison.Ordinal);
+            await File.WriteAllTextAsync(config, "data_directory = '/srv/other'\n");
+            Assert.Contains("HA2144 data_directory is /srv/other", await Look(data), StringComparison.Ordinal);
+            File.Move($"{config}.saved", config, overwrite: true);
+
             var pid = Path.Combine(data, "postmaster.pid");
             await File.WriteAllTextAsync(pid, string.Create(CultureInfo.InvariantCulture, $"{Environment.ProcessId}\n{data}\n"));
             Assert.Contains("HA2143", await Look(data), StringComparison.Ordinal);

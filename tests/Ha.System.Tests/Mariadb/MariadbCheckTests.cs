@@ -90,6 +90,13 @@ public sealed class MariadbCheckTests
         await farm.Reports("n1", "SSL");
     }
 
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_missing_configuration_file_is_reported()
+    {
+        var findings = await MariadbInspection.Inspect(ValueMap<string>.Of([new("config", "/nonexistent/my.cnf")]), [], default);
+        Assert.Contains(findings, one => one.Code == "HA2144" && one.Text.Contains("/nonexistent/my.cnf", StringComparison.Ordinal));
+    }
+
     private static async Task<string> Check(MariadbFarm farm, string node)
     {
         var data = farm.DataOf(node);

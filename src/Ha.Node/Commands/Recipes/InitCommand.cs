@@ -20,9 +20,6 @@ namespace Ha.Node.Commands.Recipes;
 /// steps. It does not change the cluster.</summary>
 internal sealed class InitCommand
 {
-    private const string DebianPostgres = "/etc/postgresql";
-    private const string RedHatPostgres = "/var/lib/pgsql/data";
-
     private readonly Argument<string?> _recipe = new("recipe")
     {
         Description = $"The recipe (configuration template) for the kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))}. Omit it to list the recipes",
@@ -139,8 +136,7 @@ internal sealed class InitCommand
             HttpPath = parsed.GetValue(_http),
             AddedName = !parsed.GetValue(_add) ? null
                 : parsed.GetValue(_name) ?? parsed.GetValue(_unit)?.Split('.')[0].Replace('@', '-') ?? recipe.Name,
-            Parameters = recipe.Name == "postgresql" && !given.Exists(one => one.Name == "pgdata")
-                ? [.. WithPort(InstalledPostgres()), .. given] : given,
+            Parameters = recipe.Name == "postgresql" ? WithPostgresPaths(given, new PackagedServers()) : given,
             Fence = parsed.GetValue(_fence),
             FenceParameters = Parameters(parsed, _fenceParameters),
         };
@@ -155,16 +151,20 @@ internal sealed class InitCommand
     private static List<RecipeParameter> Parameters(ParseResult parsed, Option<string[]> option) =>
         [.. (parsed.GetValue(option) ?? []).Select(RecipeParameter.Parse).OfType<RecipeParameter>()];
 
-    // Returns the paths of the packaged server, if this host has exactly one.
-    private static RecipeParameter[] InstalledPostgres() =>
-        Directory.Exists(DebianPostgres) && Directory.GetDirectories(DebianPostgres) is [var version]
-        && File.Exists($"{version}/main/postgresql.conf")
-            ? [new(null, "pgdata", $"/var/lib/postgresql/{Path.GetFileName(version)}/main"), new(null, "config", $"{version}/main/postgresql.conf")]
-            : Directory.Exists(RedHatPostgres) ? [new(null, "pgdata", RedHatPostgres)] : [];
-
-    private static RecipeParameter[] WithPort(RecipeParameter[] paths) =>
-        paths is [_, var config] && PostgresHostInspection.ConfiguredPort(config.Value) is { } port and not "5432"
-            ? [.. paths, new(null, "port", port)] : paths;
+    /// <summary>Adds the paths and the port of this host's server, as far as they were not given.</summary>
+    internal static List<RecipeParameter> WithPostgresPaths(List<RecipeParameter> given, PackagedServers servers)
+    {
+        string? Given(string name) => given.FindLast(one => one.Name == name)?.Value;
+        var (data, config) = servers.Complete(Given("pgdata"), Given("config"));
+        var port = PackagedServers.Setting(config ?? $"{data}/{PackagedServers.ConfigName}", "port");
+        (string Name, string? Value)[] found = [("pgdata", data), ("config", config), ("port", port is "5432" ? null : port)];
+        return
+        [
+            .. found.Where(one => one.Value is not null && Given(one.Name) is null)
+                .Select(one => new RecipeParameter(null, one.Name, one.Value!)),
+            .. given,
+        ];
+    }
 
     private string? Mistake(ParseResult parsed, RecipeRequest request)
     {
