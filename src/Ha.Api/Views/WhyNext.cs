@@ -1,7 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources.Agents.Systemd;
 
 namespace Ha.Api.Views;
 
@@ -57,6 +56,7 @@ internal static class WhyNext
     ];
 
     // systemd reports only that a unit failed. The service's own error is in the journal of the node where it ran.
+    // The configured name may be an alias, which 'ha logs' resolves and journalctl does not.
     private static IEnumerable<string> Journal(ReplicaView view, ResourcePlan resource, string? only) =>
         from node in view.Cib.Status.Nodes
         where only is null || node.Name == only
@@ -64,9 +64,8 @@ internal static class WhyNext
         where history.Agent.Class == "systemd"
             && InstanceId.ResourceOf(history.ResourceId) == InstanceId.ResourceOf(resource.Id)
             && history.Entries.Any(IsUnitFailure)
-        group node.Name by UnitNames.Normalize(history.Agent.Type) into nodes
-        where nodes.Key is not null
-        select $"journalctl -u {nodes.Key}     run on {CauseText.Join(nodes.Distinct())} to see why the unit failed";
+        group node.Name by InstanceId.ResourceOf(resource.Id) into nodes
+        select $"ha logs {nodes.Key}     run on {CauseText.Join(nodes.Distinct())} to see why the unit failed";
 
     // A probe that finds the unit active is also recorded as a last failure, and a missing unit has no journal.
     private static bool IsUnitFailure(HistoryEntry entry) =>

@@ -97,14 +97,14 @@ public sealed class WhyScriptTests
     [InlineData("op-timeout", "n1 and n2")]
     [InlineData("on-fail-stop", "n1")]
     public void A_failed_unit_leads_to_its_journal(string name, string nodes) =>
-        Assert.Equal($"journalctl -u a.service     run on {nodes} to see why the unit failed", Play(name).Next[0]);
+        Assert.Equal($"ha logs a     run on {nodes} to see why the unit failed", Play(name).Next[0]);
 
     [Theory]
     [InlineData("agent-missing")]
     [InlineData("active-on-several-nodes")]
     [InlineData("as-wanted")]
     public void A_unit_that_has_not_failed_leads_to_no_journal(string name) =>
-        Assert.DoesNotContain(Play(name).Next, next => next.StartsWith("journalctl", StringComparison.Ordinal));
+        Assert.DoesNotContain(Play(name).Next, next => next.StartsWith("ha logs", StringComparison.Ordinal));
 
     [Theory]
     [InlineData("on-fail-standby", "ha cleanup a --node n1")]
