@@ -11,12 +11,16 @@ internal static class ClusterClock
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     // Returns the offset from the local monotonic clock to the cluster clock after an epoch starts. The StartEpoch
-    // entry has only whole seconds, so a node that is within a second of it keeps its own offset. Otherwise rounding
-    // errors would add up to half an hour over thousands of epochs.
-    public static TimeSpan ClockAfter(StepContext step, ReplicaState state, CibChange.StartEpoch start)
+    // entry has whole seconds, and the leader read them some time before this commit. A node whose clock showed that
+    // time in between keeps its own offset. Otherwise every epoch would add a rounding error, and set the clock back by
+    // the duration of the commit.
+    public static TimeSpan ClockAfter(
+        StepContext step, ReplicaState state, ReplicaPhase.Working working, CibChange.StartEpoch start)
     {
-        var named = MiddleOf(start.At) - step.Now;
-        return state.Clock is { } clock && (clock - named).Duration() <= s_second ? clock : named;
+        var named = MiddleOf(start.At);
+        return state.Clock is { } clock
+            && clock + working.AdoptionBeganAt <= named + s_second && clock + step.Now >= named - s_second
+                ? clock : named - working.BeganAt;
     }
 
     /// <summary>Returns the middle of the given second, which is the best estimate of a time that was truncated to

@@ -51,7 +51,11 @@ internal static class CommitMachine
         var working = new ReplicaPhase.Working(
             adopting.View, adopting.Epoch, adopting.FenceBasis, adopting.Promises, adopting.Adopted,
             ImmutableSortedDictionary<uint, ClusterMessage.Persisted>.Empty, adopting.Leader, state.Log.LastIndex,
-            state.Log.LastHash, ImmutableSortedSet.Create<string>(StringComparer.Ordinal), null);
+            state.Log.LastHash, ImmutableSortedSet.Create<string>(StringComparer.Ordinal), null)
+        {
+            BeganAt = step.Now,
+            AdoptionBeganAt = adopting.BeganAt,
+        };
         var next = state with
         {
             Phase = working, WasActive = true, WasInMinority = false, IsResuming = false, HasHandedOver = false,
@@ -385,7 +389,8 @@ internal static class CommitMachine
 
         var clock = changes.Select(committed => committed.Change).OfType<CibChange.StartEpoch>()
             .Where(start => start.Epoch == working.Epoch)
-            .Select(start => (TimeSpan?)ClusterClock.ClockAfter(step, state, start)).LastOrDefault() ?? state.Clock;
+            .Select(start => (TimeSpan?)ClusterClock.ClockAfter(step, state, working, start)).LastOrDefault()
+            ?? state.Clock;
         var hasStarted = ((ReplicaPhase.Working)state.Phase).Start is null && working.Start is not null;
         // Publish the new state before answering, so that a client that gets Ok can read its own change.
         var next = state with { Log = log, Phase = working, Compared = compared, Clock = clock };

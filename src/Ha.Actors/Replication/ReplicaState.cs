@@ -147,7 +147,11 @@ public abstract record ReplicaPhase
         LinkView View, long Epoch, ValueList<string> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, uint Leader, uint BaseNode,
         LogPosition Base, TransferProgress? Received, bool HasAdopted, ImmutableSortedSet<uint> Adopted, bool HasMissed,
-        TimeSpan Since) : ReplicaPhase;
+        TimeSpan Since) : ReplicaPhase
+    {
+        /// <summary>When this phase began. Unlike <see cref="Since"/>, progress does not change it.</summary>
+        public TimeSpan BeganAt { get; init; } = Since;
+    }
 
     /// <summary>The node is replicating the epoch's entries.</summary>
     /// <param name="View">The current view.</param>
@@ -171,7 +175,14 @@ public abstract record ReplicaPhase
         LinkView View, long Epoch, ValueList<string> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, ImmutableSortedSet<uint> Adopted,
         ImmutableSortedDictionary<uint, ClusterMessage.Persisted> Persisted, uint Leader, long AssignedIndex,
-        LogHash AssignedHash, ImmutableSortedSet<string> InFlight, CibChange.StartEpoch? Start) : ReplicaPhase;
+        LogHash AssignedHash, ImmutableSortedSet<string> InFlight, CibChange.StartEpoch? Start) : ReplicaPhase
+    {
+        /// <summary>When this phase began. The leader reads the cluster clock when it begins this phase.</summary>
+        public TimeSpan BeganAt { get; init; }
+
+        /// <summary>When the preceding phase began, which was before the leader read the clock.</summary>
+        public TimeSpan AdoptionBeganAt { get; init; }
+    }
 
     /// <summary>The view of this phase, or null in the unstable phase.</summary>
     public LinkView? CurrentView => this switch

@@ -144,7 +144,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             OnAddressAdded = _clients.OnAddressAcquired };
         var config = new ReplicaConfig(
             settings.Name, _incarnation, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), s_statusTimeout,
-            s_coldTimeout, _system.Scheduler.Now.ToUnixTimeSeconds());
+            s_coldTimeout, (_system.Scheduler.Now - _system.Scheduler.MonotonicClock).ToUnixTimeSeconds());
 
         var fenceAgents = new FenceAgents(settings.FenceDirectory, secrets);
         _routerFacts = new RouterFacts(this, Now, TimeProvider.System, _incarnation);

@@ -103,6 +103,28 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    public void The_clusters_clock_loses_no_time_while_a_slow_disk_delays_the_start_of_an_epoch()
+    {
+        var world = new ReplicaWorld(6, 3);
+        world.Tick(TimeSpan.FromSeconds(1));
+        var clock = world[1].State.Clock!.Value;
+        for (var times = 0; times < 5; times++)
+        {
+            world.Restart(3);
+            while (!world.Replicas.All(replica => replica.State.Phase is ReplicaPhase.Working))
+            {
+                Assert.True(world.Once());
+            }
+
+            world.Stall(TimeSpan.FromSeconds(3));
+            world.Tick(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.All(world.Replicas, replica => Assert.True(replica.IsActive));
+        Assert.All(world.Replicas, replica => Assert.InRange((replica.State.Clock!.Value - clock).TotalSeconds, -1, 1));
+    }
+
+    [Fact]
     public void The_clusters_clock_keeps_its_time_through_many_epochs()
     {
         var world = new ReplicaWorld(6, 3);

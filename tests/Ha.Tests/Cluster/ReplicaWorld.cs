@@ -196,6 +196,9 @@ internal sealed class ReplicaWorld
         return true;
     }
 
+    /// <summary>Time passes, and no message or write makes progress.</summary>
+    public void Stall(TimeSpan length) => Now += length;
+
     public void Tick(TimeSpan length)
     {
         for (var at = TimeSpan.Zero; at < length; at += ReplicaMachine.TickInterval)
