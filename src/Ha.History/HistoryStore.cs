@@ -8,6 +8,9 @@ public sealed class HistoryStore : IDisposable
     // Shutdown waits at most this long for the thread, in case the disk hangs.
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(2);
 
+    // Far more than the events of the log entries whose commit a node may not have written down.
+    private const int ResumedItems = 1000;
+
     private readonly HistorySettings _settings;
     private readonly IReadOnlyList<HistoryStream> _streams;
     private readonly Func<HistoryWriteJob, CancellationToken, HistoryWriteResult> _runWriter;
@@ -161,6 +164,11 @@ public sealed class HistoryStore : IDisposable
             StartNewHistory();
         }
 
+        if (!IsReady)
+        {
+            Resume();
+        }
+
         // A later stream must never be stored further than an earlier one, because gaps in the events are detected from
         // the changes. Commits continue meanwhile, so collect in reverse order and write in forward order. Otherwise a
         // power loss could leave a gap in the events that is never backfilled.
@@ -182,6 +190,27 @@ public sealed class HistoryStore : IDisposable
 
         IsReady = true;
         return "";
+    }
+
+    // A database server is left alone, because its driver would then be loaded at every start.
+    private void Resume()
+    {
+        foreach (var stream in _streams.Where(stream => _last.GetValueOrDefault(stream.Name) > 0))
+        {
+            string ReadFrom(HistoryDatabase? database)
+            {
+                stream.OnResumed?.Invoke(HistoryReader.Read(
+                    database, _spool.Read(stream.Name), [], stream.Name, new HistoryQuery { Max = ResumedItems },
+                    CancellationToken.None));
+                return "";
+            }
+
+            // A damaged database must not stop the spooling. The next flush reports and replaces it.
+            if (_settings.Server is not null || Try(() => ReadFrom(Database())).Length > 0)
+            {
+                ReadFrom(null);
+            }
+        }
     }
 
     private string FlushToDatabase()

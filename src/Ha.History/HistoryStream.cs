@@ -18,6 +18,9 @@ public sealed record HistoryStream(
 
     /// <summary>Called on a background thread with the items that were backfilled from other nodes.</summary>
     public Action<IReadOnlyList<HistoryItem>> OnBackfilled { get; init; } = static _ => { };
+
+    /// <summary>Called once on a background thread, with the last items that an earlier daemon has stored.</summary>
+    public Action<IReadOnlyList<HistoryItem>>? OnResumed { get; init; }
 }
 
 /// <summary>The filter of a history query.</summary>

@@ -41,7 +41,7 @@ internal sealed class ChangeJournal
 
             foreach (var committed in changes)
             {
-                var happened = _times.Of(committed.Change, at, clockOffset);
+                var happened = _times.Of(committed, at, clockOffset);
                 _steps.Enqueue(new Step(committed.Index * 2, happened, committed, null));
             }
 

@@ -30,6 +30,7 @@ internal sealed class EventLog
     private readonly Lock _gate = new();
     private readonly Queue<EventReply> _events = new();
     private readonly Dictionary<(string Node, string Resource), HistoryEntry> _lastResults = [];
+    private Dictionary<(long Number, string Kind), string> _storedTimes = [];
     private long _last;
     private readonly EventTimes _times = new();
     private readonly MembershipEvents _members = new();
@@ -66,7 +67,7 @@ internal sealed class EventLog
             var traffic = new TrafficEvents(before ?? Status.Empty);
             foreach (var committed in changes.Where(committed => committed.Refusal.Length == 0))
             {
-                var happened = _times.Of(committed.Change, at, clockOffset);
+                var happened = _times.Of(committed, at, clockOffset);
                 _last = Math.Max(_last, (committed.Index * NumbersPerChange) - 1);
                 if (LocalRecord.Of(committed.Change) is { } local)
                 {
@@ -152,6 +153,22 @@ internal sealed class EventLog
         }
     }
 
+    /// <summary>Takes the times of the events that an earlier daemon has stored. The last entries of the log are
+    /// committed again after a restart, because a node does not write down each commit at once.</summary>
+    public void KeepTimes(IEnumerable<EventReply> stored)
+    {
+        lock (_gate)
+        {
+            _storedTimes = stored.ToDictionary(item => (item.Number, item.Kind), item => item.At);
+            var all = _events.Select(WithStoredTime).ToList();
+            _events.Clear();
+            all.ForEach(_events.Enqueue);
+        }
+    }
+
+    private EventReply WithStoredTime(EventReply item) =>
+        _storedTimes.TryGetValue((item.Number, item.Kind), out var at) ? item with { At = at } : item;
+
     // An executor sends a result again if the epoch ends before the outcome is known.
     private bool IsRepeated(CibChange.RecordResult result)
     {
@@ -171,7 +188,7 @@ internal sealed class EventLog
 
     private void Add(EventReply item, DateTimeOffset at)
     {
-        _events.Enqueue(item with { Number = ++_last, At = ReplyTime.Of(at) });
+        _events.Enqueue(WithStoredTime(item with { Number = ++_last, At = ReplyTime.Of(at) }));
         if (_events.Count > Limit)
         {
             _events.Dequeue();

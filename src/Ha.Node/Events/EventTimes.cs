@@ -1,3 +1,4 @@
+using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Events;
@@ -18,8 +19,7 @@ internal sealed class EventTimes
     /// <summary>Returns the time of a new or replayed change.</summary>
     /// <param name="change">The change.</param>
     /// <param name="at">The current wall-clock time.</param>
-    /// <param name="clockOffset">This host's wall clock minus the cluster clock, which timestamps the changes. The
-    /// offset grows slightly with each epoch.</param>
+    /// <param name="clockOffset">This host's wall clock minus the cluster clock, which timestamps the changes.</param>
     public DateTimeOffset Of(CibChange change, DateTimeOffset at, TimeSpan clockOffset = default)
     {
         // A replay has no pauses. After one, a change that was merely committed late must not date the next ones.
@@ -27,12 +27,19 @@ internal sealed class EventTimes
         _lastCallAt = at;
         if (SecondsOf(change) is { } seconds)
         {
-            var latest = Math.Max(0, (at - clockOffset).ToUnixTimeSeconds());
-            var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, latest)) + clockOffset;
-            _replayTime = at - own > s_replayThreshold ? own : null;
+            _replayTime = IfReplayed(seconds, at, clockOffset);
         }
 
         return _replayTime ?? at;
+    }
+
+    /// <summary>Like the other overload, but a replayed change without a timestamp gets the time of its
+    /// request.</summary>
+    public DateTimeOffset Of(CommittedChange committed, DateTimeOffset at, TimeSpan clockOffset)
+    {
+        var estimate = Of(committed.Change, at, clockOffset);
+        return SecondsOf(committed.Change) is null && RequestTimes.Of(committed.RequestId) is { } seconds
+            ? IfReplayed(seconds, at, clockOffset) ?? at : estimate;
     }
 
     /// <summary>Returns a change's timestamp in Unix seconds, by the cluster's own clock (<c>ClusterClock</c>), or null
@@ -52,4 +59,11 @@ internal sealed class EventTimes
         CibChange.RequestFencing { Record.RequestedAt: var at } => at,
         _ => null,
     };
+
+    private static DateTimeOffset? IfReplayed(long seconds, DateTimeOffset at, TimeSpan clockOffset)
+    {
+        var latest = Math.Max(0, (at - clockOffset).ToUnixTimeSeconds());
+        var own = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, latest)) + clockOffset;
+        return at - own > s_replayThreshold ? own : null;
+    }
 }

@@ -40,6 +40,7 @@ internal static class HistoryStreams
                 Newest)
             {
                 OnBackfilled = items => events.Backfill(items.OfType<PastEvent>().Select(EventConverter.Of)),
+                OnResumed = items => events.KeepTimes(items.OfType<PastEvent>().Select(EventConverter.Of)),
             },
             new HistoryStream(
                 Revisions, MaxRevisions, revisions.After,

@@ -232,7 +232,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             _cgroups.KeepWarm();
         }
 
-        var id = $"{_incarnation}-p{Interlocked.Increment(ref _requests)}";
+        var id = RequestTimes.Add($"{_incarnation}-p{Interlocked.Increment(ref _requests)}", ClusterSeconds);
         try
         {
             var answer = await _node.Ask<ChangeAnswer>(
