@@ -8,13 +8,16 @@ namespace Ha.Actors.Membership;
 /// <summary>Decides whether a node may become a witness, and what a witness may change.</summary>
 public static class WitnessRules
 {
+    /// <summary>The attribute with which a witness asks for its turn in <c>ha node patch</c>.</summary>
+    public const string PatchRequestAttribute = "#patch-request";
+
     // These describe only the witness itself. Other attributes, such as the time zone, affect the other nodes.
     private static readonly string[] s_ownAttributes =
     [
         NodeVersions.Attribute, NodeVersions.LevelAttribute, DiskReport.Attribute, LinkReport.Attribute,
         DaemonGraceReport.Attribute, SbdReport.Attribute, FailingAlerts.Attribute, LeaveMachine.Attribute,
         NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute, "maintenance", "#ha-completes-restarts",
-        "#pacemaker-running", "#web-certificate", "#local-event",
+        "#pacemaker-running", "#web-certificate", "#local-event", PatchRequestAttribute,
     ];
 
     /// <summary>Returns true if a restricted witness may propose the change.</summary>

@@ -60,7 +60,7 @@ internal static class AlertChecks
         CibChange.RecordResult result when !IsExpectedMonitor(result) => [OfResult(result)],
         CibChange.SetProperty { Name: PatchLock.Option } set
             when PatchLock.Parse(set.Value) is { Phase: PatchPhase.Failed } failed =>
-            [OfNode(failed.Node, "patch-failed", failed.FailureText)],
+            [OfNode(failed.Node, "patch-failed", failed.Failure)],
         CibChange.SetProperty when ConditionChange.Of(change) is { } condition =>
             [ConditionAlerts.Of(condition), .. ConditionAlerts.AsMonitorResult(condition)],
         // Attributes whose names start with # are internal.

@@ -1,6 +1,7 @@
 using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -43,7 +44,7 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
 
     public override ProcedureDecision Start(HealthInput input, Procedure wanted)
     {
-        var (node, held) = (wanted.Node, PatchLock.Of(input.Cib));
+        var (node, held) = (wanted.Node, PatchLock.Blocking(input.Cib));
         if (node != input.View.Self)
         {
             return Refuse($"Only the ha daemon on {node} can start a patch of that host. Send the request there.");
@@ -52,6 +53,11 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
         if (wanted.TimeoutSeconds < ShortestLimitSeconds)
         {
             return Refuse($"--within must be at least {ShortestLimitSeconds}s, because it includes the drain and five seconds of a healthy cluster.", ExitCode.Usage);
+        }
+
+        if (input.View.IsRestricted && WitnessPatch.WhyUnsupported(input.Cib) is { } unsupported)
+        {
+            return Refuse(unsupported);
         }
 
         if (ProcedureRules.Of(input.Cib).Exists(one => one.Key == wanted.Key && one.IsActive))
@@ -70,12 +76,12 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
 
     public override ProcedureStep? Next(HealthInput input, Procedure procedure)
     {
-        var held = PatchLock.Of(input.Cib);
         if (procedure.Phase == Queued)
         {
-            return TakeLock(input, procedure, held);
+            return TakeLock(input, procedure, PatchLock.Blocking(input.Cib));
         }
 
+        var held = PatchLock.Of(input.Cib);
         var isReturning = procedure.Phase is Reboot or Return;
         if (held?.Node != procedure.Node)
         {
@@ -105,13 +111,16 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
             return null;
         }
 
-        return procedure.Phase switch
-        {
-            Queued or Drain => Abort(procedure),
-            Update or CheckReboot => Enter(procedure.With(ClientError, "'ha node patch' was killed before it had finished"), Probe),
-            _ => null,
-        };
+        return WithoutClient(procedure);
     }
+
+    /// <summary>Returns the step that is due if the command has exited, or null.</summary>
+    public static ProcedureStep? WithoutClient(Procedure procedure) => procedure.Phase switch
+    {
+        Queued or Drain => Abort(procedure),
+        Update or CheckReboot => Enter(procedure.With(ClientError, "'ha node patch' was killed before it had finished"), Probe),
+        _ => null,
+    };
 
     public override IEnumerable<CibChange> Undo(Cib cib, Procedure procedure)
     {
@@ -123,7 +132,8 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
         }
 
         var release = PatchLock.Replace(cib, null, $"released the 'ha node patch' lock of {held.Node}");
-        return procedure.Phase is Queued or Drain ? [PatchRules.Drain(held.Node, isOn: false), release] : [release];
+        return procedure.Phase is Queued or Drain && !held.IsOfWitness
+            ? [PatchRules.Drain(held.Node, isOn: false), release] : [release];
     }
 
     public override Procedure? Unrecorded(Cib cib) => PatchLock.Of(cib) switch
@@ -151,7 +161,10 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
     private static ProcedureStep? TakeLock(HealthInput input, Procedure procedure, PatchLock? held)
     {
         var (cib, node) = (input.Cib, procedure.Node);
-        var drain = PatchRules.Drain(node, isOn: true);
+        var isWitness = WitnessPatch.IsRestricted(cib, node);
+        ProcedureStep Begin(params CibChange[] changes) => isWitness
+            ? Enter(procedure, Update, changes)
+            : Enter(procedure, Drain, [.. changes, PatchRules.Drain(node, isOn: true)]);
         if (held is { Phase: PatchPhase.Failed } && held.Node != node)
         {
             return Fail(procedure, ExitCode.Refused, $"{held.FailureText} {held.Advice}");
@@ -159,12 +172,13 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
 
         if (held is { Phase: not PatchPhase.Failed } && held.Node == node)
         {
-            return Enter(procedure, Drain, drain);
+            return Begin();
         }
 
-        if (held is { Phase: not PatchPhase.Failed })
+        var first = held is { Phase: not PatchPhase.Failed } ? held.Node : isWitness ? FirstOtherInQueue(cib) : null;
+        if (first is not null)
         {
-            var other = (procedure with { Node = held.Node }).Key;
+            var other = (procedure with { Node = first }).Key;
             return procedure.Value(WaitsFor) == other ? null : new ProcedureStep(procedure.With(WaitsFor, other));
         }
 
@@ -176,8 +190,19 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
         }
 
         var own = new PatchLock(node, PatchPhase.Running, input.Now + procedure.TimeoutSeconds);
-        return Enter(procedure, Drain, PatchLock.Replace(cib, own with { Boot = procedure.Value(Boot) }, $"began to patch {node}"), drain);
+        return Begin(PatchLock.Replace(cib, own with { Boot = procedure.Value(Boot) }, $"began to patch {node}"));
     }
+
+    // Returns a node other than a witness that waits for the lock.
+    private static string? FirstOtherInQueue(Cib cib) => Procedure.AllOf(cib.Configuration).FirstOrDefault(one =>
+        one is { State: ProcedureStates.Running, Phase: Queued } && one.Kind == Kind.Name
+        && !WitnessPatch.IsRestricted(cib, one.Node))?.Node;
+
+    private static HealthInput WithoutWitnessFailure(HealthInput input) =>
+        PatchLock.Of(input.Cib) == PatchLock.Blocking(input.Cib) ? input : input with
+        {
+            View = input.View with { Cib = CibChanges.Apply(input.Cib, PatchLock.Replace(input.Cib, null, "")).Cib },
+        };
 
     private static string? Obstacle(HealthInput input, Procedure procedure)
     {
@@ -187,6 +212,7 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
             return $"{other.Key} is running";
         }
 
+        input = WithoutWitnessFailure(input);
         return PatchRules.WhyNotReady(StatusOn(input, procedure.Node), isRetry: PatchLock.Of(input.Cib) is not null)
             ?? PatchRules.WhyNeeded(input.Cib, procedure.Node, procedure.Value(Reboots).Length > 0, input.Now)
             ?? PatchRules.WhyLastGoodNode(input, procedure.Node);
@@ -223,7 +249,8 @@ internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
     // A package script may have started a service that the cluster manages. A reboot ends it anyway.
     private static ProcedureStep ProbeAgain(Cib cib, Procedure procedure, PatchLock held)
     {
-        var probes = cib.Configuration.Resources.Where(one => one is not Primitive { IsFencingDevice: true })
+        var probes = cib.Configuration.Resources
+            .Where(one => !held.IsOfWitness && one is not Primitive { IsFencingDevice: true })
             .Select(one => new CibChange.Cleanup(one.Id, held.Node, $"automatic re-probe on {held.Node} by 'ha node patch'"));
         if (procedure.Value(ClientError) is { Length: > 0 } error)
         {

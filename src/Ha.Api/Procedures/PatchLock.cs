@@ -34,14 +34,29 @@ internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, s
     /// the place of the error.</summary>
     public string Boot { get; init; } = "";
 
+    /// <summary>True for the lock of a restricted witness, to which <see cref="WitnessPatch"/> applies. It is not
+    /// stored.</summary>
+    public bool IsOfWitness { get; init; }
+
+    /// <summary>What has failed, without the consequences.</summary>
+    public string Failure => $"Patching of {Node} failed: {Error}.";
+
     /// <summary>The message for a failed patch.</summary>
-    public string FailureText => $"Patching of {Node} failed: {Error}. Until this failure is resolved, 'ha node patch' refuses to run on other nodes.";
+    public string FailureText => IsOfWitness ? Failure
+        : $"{Failure} Until this failure is resolved, 'ha node patch' refuses to run on other nodes.";
 
     /// <summary>What to do about a failed patch.</summary>
-    public string Advice => $"Fix the cause and run 'ha node patch' on {Node} again. To skip {Node} instead and patch other nodes, run 'ha node undrain {Node}' and 'ha node patch --unlock'.";
+    public string Advice => IsOfWitness
+        ? $"Fix the cause and run 'ha node patch' on {Node} again. To clear this warning instead, run 'ha node patch --unlock'."
+        : $"Fix the cause and run 'ha node patch' on {Node} again. To skip {Node} instead and patch other nodes, run 'ha node undrain {Node}' and 'ha node patch --unlock'.";
 
     /// <summary>Returns the current lock, or null if no node is being patched.</summary>
-    public static PatchLock? Of(Cib cib) => Parse(cib.Configuration.Property(Option));
+    public static PatchLock? Of(Cib cib) => Parse(cib.Configuration.Property(Option)) is { } held
+        ? held with { IsOfWitness = WitnessPatch.IsRestricted(cib, held.Node) } : null;
+
+    /// <summary>Returns the lock that a new patch must respect, or null. A witness's failure halts no patch.</summary>
+    public static PatchLock? Blocking(Cib cib) =>
+        Of(cib) is { } held and not { IsOfWitness: true, Phase: PatchPhase.Failed } ? held : null;
 
     /// <summary>Parses a value such as "n1 Rebooting 1766754000".</summary>
     public static PatchLock? Parse(string? text) => text?.Split(' ', 4) is [var node, var word, var number, .. var rest]

@@ -7,8 +7,8 @@ namespace Ha.Api.Procedures;
 
 /// <summary>The checks of <see cref="NodePatch"/>, and the steps that follow from the <see
 /// cref="PatchLock"/>.</summary>
-/// <remarks>The patched node's daemon returns it to service. The coordinator enforces the deadline, because the host
-/// may never return.</remarks>
+/// <remarks>The patched node's daemon returns it to service, or the driver does so for a witness. The coordinator
+/// enforces the deadline, because the host may never return.</remarks>
 internal static class PatchRules
 {
     // Under load, a replica that keeps up can show this much lag.
@@ -95,17 +95,29 @@ internal static class PatchRules
         var isDrained = cib.Configuration.Nodes.Any(node => node.Name == held.Node
             && node.Attributes.Any(set => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
                 && set.Values.Any(pair => pair.Name == "standby")));
-        return held.Node != view.Self ? null : held.Phase switch
+        var isResponsible = held.IsOfWitness ? ProcedureRules.IsDriver(view) : held.Node == view.Self;
+        return !isResponsible ? null : held.Phase switch
         {
-            PatchPhase.Running when held.Boot.Length > 0 && held.Boot != boot =>
-                new(null, held.Fail(cib, $"{held.Node} was reset or rebooted before the command had finished")),
-            PatchPhase.Rebooting when held.Boot != boot =>
-                new(null, PatchLock.Replace(cib, held with { Phase = PatchPhase.Returning }, "has rebooted during 'ha node patch'")),
-            PatchPhase.Returning when isDrained => new(null, Drain(held.Node, isOn: false)),
+            not PatchPhase.Returning => held.IsOfWitness ? null : AfterBoot(cib, held, boot),
+            PatchPhase.Returning when isDrained && !held.IsOfWitness => new(null, Drain(held.Node, isOn: false)),
             PatchPhase.Returning when WhyNotReady(StatusView.Of(input)) is null
                 && HealthyTime.HasPassed(cib, HealthyTime.ServicesOf(cib), input.Now) =>
-                new(null, PatchLock.Replace(cib, null, "has been patched")) { AfterSeconds = HealthySeconds },
+                new(null, PatchLock.Replace(cib, null, EventOf(held, "has been patched"))) { AfterSeconds = HealthySeconds },
             _ => null,
         };
     }
+
+    /// <summary>Returns the step that is due if the lock's node has booted since it took the lock, or null.</summary>
+    public static ProcedureStep? AfterBoot(Cib cib, PatchLock held, string boot) => held.Phase switch
+    {
+        PatchPhase.Running when held.Boot.Length > 0 && held.Boot != boot =>
+            new(null, held.Fail(cib, $"{held.Node} was reset or rebooted before the command had finished")),
+        PatchPhase.Rebooting when held.Boot != boot => new(null, PatchLock.Replace(
+            cib, held with { Phase = PatchPhase.Returning }, EventOf(held, "has rebooted during 'ha node patch'"))),
+        _ => null,
+    };
+
+    // The subject of an event is the node that commits the change.
+    private static string EventOf(PatchLock held, string predicate) =>
+        held.IsOfWitness ? $"recorded that {held.Node} {predicate}" : predicate;
 }

@@ -29,13 +29,10 @@ internal static class ProcedureRequestRules
             return named;
         }
 
-        if (input.View.IsRestricted && !(request.DryRun && wanted.Kind == ClusterLeave.Kind.Name))
+        var isOwnPatch = wanted.Kind == NodePatch.Kind.Name && wanted.Node == input.View.Self;
+        if (input.View.IsRestricted && !isOwnPatch && !(request.DryRun && wanted.Kind == ClusterLeave.Kind.Name))
         {
-            return Refuse(
-                wanted.Kind == NodePatch.Kind.Name
-                    ? $"{input.View.Self} is a witness, which may only vote and needs no drain. Install its updates directly, while the cluster is HEALTHY and no other host is being patched."
-                    : $"{WitnessRules.NotPermitted(input.View.Self)}.",
-                ExitCode.NotPermitted);
+            return Refuse($"{WitnessRules.NotPermitted(input.View.Self)}.", ExitCode.NotPermitted);
         }
 
         if (!input.View.IsActive)
@@ -50,6 +47,9 @@ internal static class ProcedureRequestRules
         var decision = request.Action switch
         {
             ProcedureRequest.Start => Start(input, kind, current, Completed(wanted, kind, input, request, requester)),
+            ProcedureRequest.Cancel when input.View.IsRestricted && current is not { IsActive: true }
+                && PatchLock.Of(input.Cib) is { Phase: PatchPhase.Failed } held && held.Node == wanted.Node =>
+                new(wanted with { State = ProcedureStates.Canceled }, "The lock of the failed patch is released."),
             ProcedureRequest.Cancel => Cancel(kind, current, wanted.Key),
             ProcedureRequest.Continue => NodePatch.Continue(current, PlainText.Line(request.Error ?? "")),
             _ => Refuse("The action must be start, cancel or continue.", ExitCode.Usage),

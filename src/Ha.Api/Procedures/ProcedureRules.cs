@@ -49,7 +49,8 @@ internal static class ProcedureRules
     public static long? SecondsUntilWork(ReplicaView view, long now)
     {
         var all = Procedure.AllOf(view.Cib.Configuration);
-        if (all.Any(one => one.IsActive) || PatchLock.Of(view.Cib) is { Phase: not PatchPhase.Failed })
+        if (all.Any(one => one.IsActive) || PatchLock.Of(view.Cib) is { Phase: not PatchPhase.Failed }
+            || (view.Cib.Status.Nodes.Any(WitnessRequest.IsPending) && IsDriver(view)))
         {
             return 0;
         }
@@ -59,6 +60,19 @@ internal static class ProcedureRules
 
     /// <summary>Returns the steps that this node should take, each with its procedure.</summary>
     public static IEnumerable<(Procedure? Of, ProcedureStep Step)> Due(HealthInput input, OwnHost host)
+    {
+        if (input.View.IsRestricted)
+        {
+            return WitnessPatch.NextReport(input, host) is { } report ? [(null, report)] : [];
+        }
+
+        // The requests come last, so that a stream of them holds up nothing else.
+        var requests = input.Cib.Status.Nodes.Where(node => WitnessRequest.IsPending(node) && IsDriver(input.View))
+            .Select(node => ((Procedure?)new Procedure("request", "", node.Name, ""), WitnessPatch.Answer(input, node)));
+        return DueOnFullMember(input, host).Concat(requests);
+    }
+
+    private static IEnumerable<(Procedure? Of, ProcedureStep Step)> DueOnFullMember(HealthInput input, OwnHost host)
     {
         if (PatchRules.Next(input, host.Boot) is { } ofLock)
         {

@@ -27,7 +27,8 @@ internal sealed class RollingRestart() : ProcedureKind("rolling-restart", Clone)
         }
 
         if (Procedure.AllOf(input.Cib.Configuration)
-            .FirstOrDefault(one => one.IsActive && one.Kind != Name) is { } other)
+            .FirstOrDefault(one => one.IsActive && one.Kind != Name && !WitnessPatch.IsRestricted(input.Cib, one.Node))
+            is { } other)
         {
             return Refuse($"{other.Key} is running. Wait for it with 'ha procedures wait {other.Key}'.");
         }

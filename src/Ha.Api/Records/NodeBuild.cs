@@ -1,6 +1,7 @@
 using System.Reflection;
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
+using Ha.Api.Procedures;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Records;
@@ -58,6 +59,7 @@ internal static class NodeBuild
         Pending(view, ClusterTimeZone.Attribute, ClusterTimeZone.OfHost)
         ?? Pending(view, FeatureLevels.Attribute, $"{FeatureLevels.Current}")
         ?? PendingAnnouncement(view, version)
+        ?? WitnessPatch.PendingSupport(view)
         ?? Pending(view, RestartAttribute, "true")
         ?? FeatureLevels.PendingRise(view);
 

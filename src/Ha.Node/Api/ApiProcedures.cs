@@ -4,6 +4,7 @@ using Ha.Api;
 using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Microsoft.AspNetCore.Http;
 
@@ -76,20 +77,28 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
         }
 
         var process = ApiServer.PeerOf(context) is { ProcessId: > 0 and var id } ? $"{id}" : "";
+        var requester = new Requester(user, process, HostBoot.CurrentName);
         var decision = ProcedureRequestRules.Decide(
-            new HealthInput(view, plans.Of(view, now), now, node.Local), request,
-            new Requester(user, process, HostBoot.CurrentName));
+            new HealthInput(view, plans.Of(view, now), now, node.Local), request, requester);
         if (decision.Procedure is not { } procedure)
         {
             await Refuse(context, decision.Code, decision.Text);
             return true;
         }
 
-        var change = procedure.Store(view.Cib.Configuration) with { Reason = request.Reason ?? "" };
+        var change = view.IsRestricted ? WitnessPatch.Forward(request, procedure, requester)
+            : procedure.Store(view.Cib.Configuration) with { Reason = request.Reason ?? "" };
         var reply = request.DryRun ? null : await changes.Commit(context, change);
         if (reply is { Outcome: "fail" } && mayRepeat)
         {
             return false;
+        }
+
+        bool IsAnswered(Cib cib) => WitnessPatch.IsAnswered(view.Cib, cib, request, procedure);
+        if (view.IsRestricted && reply is { Outcome: "ok" } && !await Reaches(IsAnswered, context.RequestAborted))
+        {
+            await Refuse(context, ExitCode.TimedOut, "The other nodes did not act on this witness's request in time. Run 'ha procedures list' to check.");
+            return true;
         }
 
         var answer = new ProcedureAnswer(
@@ -99,5 +108,16 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
             ? Refuse(context, reply.Outcome == "unknown" ? ExitCode.TimedOut : ExitCode.Failed, reply.Text)
             : ApiServer.Write(context, answer, ReplyJson.Default.ProcedureAnswer));
         return true;
+    }
+
+    private async Task<bool> Reaches(Func<Cib, bool> state, CancellationToken cancel)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        while (!state(node.View.Cib) && TimeProvider.System.GetElapsedTime(began) < ApiLimits.ChangeDeadline)
+        {
+            await Task.Delay(s_pause, TimeProvider.System, cancel);
+        }
+
+        return state(node.View.Cib);
     }
 }

@@ -1,5 +1,6 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Engine;
 using Ha.Engine.Transport;
@@ -51,6 +52,50 @@ public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
         _cluster.Start("n3");
         Eventually.True(() => Journal("n3").Contains("was removed from the cluster", StringComparison.Ordinal));
         Assert.Equal(["start n1 first"], _cluster.Operations);
+    }
+
+    [Fact]
+    public async Task A_witness_is_patched_in_its_turn_and_its_failure_halts_no_other_node()
+    {
+        var (log, gate) = ($"{_cluster.Root}/patches", $"{_cluster.Root}/gate");
+        await File.WriteAllTextAsync($"{_cluster.Root}/update", $"echo begin $1 >> {log}; until [ -e {gate} ]; do sleep 0.1; done; echo end $1 >> {log}");
+        await WaitUntilWitnessCanBePatched();
+
+        var first = Patch("n2", "--", "sh", $"{_cluster.Root}/update", "n2");
+        await WaitForPatch("n2", "update");
+        Assert.Equal(ExitCode.NotPermitted, (await Patch("n3", "--unlock")).Code);
+        var second = Patch("n3", "--", "sh", $"{_cluster.Root}/update", "n3");
+        await WaitForPatch("n3", "queued");
+        await File.WriteAllTextAsync(gate, "");
+        Assert.All(await Task.WhenAll(first, second), end => Assert.True(end.Code == ExitCode.Ok, end.Text));
+        Assert.Equal(["begin n2", "end n2", "begin n3", "end n3"], await File.ReadAllLinesAsync(log));
+
+        Assert.Equal(ExitCode.Usage, (await Patch("n3", "--within", "1s", "--", "true")).Code);
+        Assert.Equal(ExitCode.Failed, (await Patch("n3", "--", "false")).Code);
+        Assert.Contains("patch-failed/n3", $"{(await _cluster.Run("n1", "status")).Reply}", StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Ok, (await Patch("n3", "--unlock")).Code);
+        Assert.DoesNotContain("patch-failed/n3", $"{(await _cluster.Run("n3", "status")).Reply}", StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Failed, (await Patch("n3", "--", "false")).Code);
+        Assert.Equal(ExitCode.Ok, (await Patch("n2", "--", "true")).Code);
+        Assert.Equal(["start n1 first"], _cluster.Operations);
+    }
+
+    [Fact]
+    public async Task A_witnesss_patch_outlasts_a_restart_of_its_daemon_and_does_not_begin_while_a_node_is_down()
+    {
+        var gate = $"{_cluster.Root}/gate";
+        await WaitUntilWitnessCanBePatched();
+        var patch = Patch("n3", "--", "sh", "-c", $"touch {gate}.began; until [ -e {gate} ]; do sleep 0.1; done");
+        Eventually.True(() => File.Exists($"{gate}.began"));
+        _cluster.Kill("n3");
+        _cluster.Start("n3");
+        await File.WriteAllTextAsync(gate, "");
+        Assert.True((await patch).Code == ExitCode.Ok, (await patch).Text);
+
+        _cluster.Kill("n2");
+        await _cluster.WaitForVoters("n3", 2);
+        Assert.Equal(ExitCode.Refused, (await Patch("n3", "--", "rm", gate)).Code);
+        Assert.True(File.Exists(gate));
     }
 
     [Fact]
@@ -129,6 +174,20 @@ public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
         await _cluster.WaitForVoters("n3", 3);
         Assert.Equal(["start n1 first"], _cluster.Operations);
     }
+
+    private async Task<(int Code, string Text)> Patch(string node, params string[] words)
+    {
+        var (code, output, error) = await CommandLine.Run(
+            null, ["--socket", $"{_cluster.Root}/{node}/api.sock", "node", "patch", .. words]);
+        return (code, output + error);
+    }
+
+    private Task WaitUntilWitnessCanBePatched() => Eventually.TrueAsync(async () =>
+        (await Patch("n3", "--dry-run", "--", "true")).Text.StartsWith("Would take", StringComparison.Ordinal));
+
+    private Task WaitForPatch(string node, string phase) => Eventually.TrueAsync(async () =>
+        (await _cluster.Ok("n1", "procedures list"))["procedures"]!.AsArray()
+            .Any(one => (string?)one!["key"] == $"node-patch/{node}" && (string?)one["phase"] == phase));
 
     private string Journal(string node) => File.ReadAllText($"{_cluster.Root}/{node}/journal");
 

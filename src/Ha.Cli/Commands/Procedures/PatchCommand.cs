@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using Ha.Actors.Membership;
 using Ha.Api;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
@@ -16,6 +17,8 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
     private readonly ProcedureClient _client = new(call, cancel);
 
     private string Key => $"{NodePatch.Kind.Name}/{state.Node}";
+
+    private bool IsWitness => WitnessPatch.IsRestricted(cib, state.Node);
 
     public static Command Make()
     {
@@ -102,9 +105,12 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
     private int Preview(string obstacle, string[] program, bool reboots)
     {
         var running = program.Length > 0 ? $", run '{string.Join(' ', program)}'" : "";
+        var (first, last) = IsWitness
+            ? ("take the cluster-wide patch lock", "release the lock")
+            : ($"drain {state.Node} (standby)", $"take {state.Node} out of standby");
         return Done(
-            $"{(obstacle.Length == 0 ? "Would" : $"{obstacle} Once that is resolved, 'ha node patch' would")} drain {state.Node} (standby)"
-                + $"{running}{(reboots ? $", reboot {state.Node}" : "")} and take {state.Node} out of standby. Nothing was changed.",
+            $"{(obstacle.Length == 0 ? "Would" : $"{obstacle} Once that is resolved, 'ha node patch' would")} {first}"
+                + $"{running}{(reboots ? $", reboot {state.Node}" : "")} and {last}. Nothing was changed.",
             isChanged: false);
     }
 
@@ -178,14 +184,14 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
     }
 
     private int Rebooting() =>
-        Done($"Rebooting. After the reboot, the ha daemon takes {state.Node} out of standby automatically. Other nodes can run 'ha node patch' once the cluster is healthy.");
+        Done($"Rebooting. {(IsWitness ? "" : $"After the reboot, the ha daemon takes {state.Node} out of standby automatically. ")}Other nodes can run 'ha node patch' once the cluster is healthy.");
 
     // A refusal means that the procedure has ended or moved on, which the caller then sees.
     private async Task<ErrorReply?> Continue(string? failure)
     {
         var sent = await _client.SendPatiently(new ProcedureRequest(ProcedureRequest.Continue, Key, Error: failure));
         return sent.Error is not { Code: not ExitCode.Refused } error ? null
-            : new ErrorReply { Code = ExitCode.Failed, Text = $"The update has ended ({failure ?? "successfully"}), but {state.Node} stays drained. {error.Text}" };
+            : new ErrorReply { Code = ExitCode.Failed, Text = $"The update has ended ({failure ?? "successfully"}), but {state.Node} {(IsWitness ? "keeps the patch lock" : "stays drained")}. {error.Text}" };
     }
 
     private async Task<int> Unlock(bool isDryRun)
@@ -195,15 +201,21 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
             return Done("No node holds the 'ha node patch' lock. Nothing was changed.", isChanged: false);
         }
 
+        if (IsWitness && node != state.Node)
+        {
+            return call.Fail(ExitCode.NotPermitted, $"{node} holds the lock. {WitnessRules.NotPermitted(state.Node)}.");
+        }
+
         if (isDryRun)
         {
             return Done($"Would release the cluster-wide patch lock that {node} holds, so that other nodes can run 'ha node patch'. Nothing was changed.", isChanged: false);
         }
 
-        var error = held.Phase == PatchPhase.Failed
+        var error = held.Phase == PatchPhase.Failed && !IsWitness
             ? await Release(node) : (await _client.Cancel($"{NodePatch.Kind.Name}/{node}")).Error;
         return error is not null ? call.Fail(error)
-            : Done($"Released the patch lock that {node} held, so other nodes can run 'ha node patch' again. If {node} is still drained (in standby), run 'ha node undrain {node}'.");
+            : Done($"Released the patch lock that {node} held, so other nodes can run 'ha node patch' again."
+                + (held.IsOfWitness ? "" : $" If {node} is still drained (in standby), run 'ha node undrain {node}'."));
     }
 
     private async Task<ErrorReply?> Release(string node)

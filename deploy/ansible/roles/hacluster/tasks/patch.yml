@@ -39,7 +39,7 @@
   delay: 5
   when: not ansible_check_mode and hacluster_patch_hosts | difference(ansible_play_batch) | length == 0
 
-# A witness may not take the cluster's patch lock, so it waits until the other hosts are done.
+# With ha 1.0, a witness may not take the cluster's patch lock, so it waits until the other hosts are done.
 - name: Patch the witness
   when:
     - hacluster_witness | bool and not ansible_check_mode
