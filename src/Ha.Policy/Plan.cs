@@ -113,6 +113,10 @@ public sealed record ResourcePlan
     /// <summary>The node and Unix time of the next start, if failures have banned the resource everywhere.</summary>
     public (string Node, long At)? NextAttempt { get; init; }
 
+    /// <summary>The new resources that this one depends on, but that can run nowhere. It keeps running, but is not
+    /// started again without them.</summary>
+    public ValueList<string> RunsWithout { get; init; }
+
     /// <summary>The operation in progress; null if there is none.</summary>
     public OperationInFlight? InFlight { get; init; }
 

@@ -34,15 +34,19 @@ public static class PolicyEngine
             Scheduler.Run(input, now, withReasons: withReasons, isLive: true, keptOrder: keptOrder);
         PolicyRun AvoidFlapping(Cib input) => FlappingMoves.Schedule(input, streaks, now, Schedule);
         PolicyRun AvoidUnready(Cib input) => ReadinessPlacement.Schedule(cib, input, AvoidFlapping);
-        var run = BannedRetries.Schedule(cib, LiveInput.Of(cib, now), streaks, now, AvoidUnready);
-        var holds = new LiveHolds(run, cib.Status, streaks);
+        PolicyRun Retry(Cib input) => BannedRetries.Schedule(cib, input, streaks, now, AvoidUnready);
+        var runs = MissingDependencies.Schedule(cib, LiveInput.Of(cib, now), Retry);
+        var (run, holds) = (runs.Run, new LiveHolds(runs.Run, cib.Status, streaks));
+        ValueList<ResourcePlan> Report(PolicyRun of, LiveHolds waits) =>
+            LiveResources.Of(of, waits, withReasons ? SchedulerReport.Read(of, waits.Of) : null);
         var graph = LiveGraph.Of(run, cib.Status, run.Nodes.Count == 0 ? [] : GraphSelection.Select(run), holds);
         return new Plan
         {
-            Graph = graph with { RecheckAt = RecheckAt(run, cib, now), AssignmentOrder = PlacementOrder.Of(run) },
+            Graph = graph with { RecheckAt = RecheckAt(runs, cib, now), AssignmentOrder = PlacementOrder.Of(run) },
             Nodes = withReasons ? LiveNodes.Of(run) : [],
             Resources = withReasons || !cib.Status.Moves.IsEmpty
-                ? LiveResources.Of(run, holds, withReasons ? SchedulerReport.Read(run, holds.Of) : null) : [],
+                ? runs.Explain(Report(run, holds), other => Report(other, new LiveHolds(other, cib.Status, streaks)))
+                : [],
         };
     }
 
@@ -70,9 +74,10 @@ public static class PolicyEngine
             && Witnesses.Of(one) == Witnesses.Of(other));
 
     // Returns the next time at which the plan can change without a CIB change; null for never.
-    private static long? RecheckAt(PolicyRun run, Cib cib, long now)
+    private static long? RecheckAt(MissingDependencies runs, Cib cib, long now)
     {
-        var earliest = Rules.RuleOutcome.Earlier(run.RecheckAt, DateSpecRecheck.NextRecheck(cib.Configuration, now));
+        var earliest = Rules.RuleOutcome.Earlier(runs.Run.RecheckAt, runs.Strict.RecheckAt);
+        earliest = Rules.RuleOutcome.Earlier(earliest, DateSpecRecheck.NextRecheck(cib.Configuration, now));
         earliest = Rules.RuleOutcome.Earlier(earliest, DampenedValues.NextDue(cib.Status, now));
         foreach (var state in cib.Status.Nodes)
         {

@@ -22,6 +22,13 @@ internal static class ResourceConditions
             .Select(one => Restarting.Of(one.Id, $"{one.Id} is being restarted", "ha events -f")),
         .. NotAsConfigured(input),
         .. StillRunning(input.Cib, input.Plan),
+        .. from kept in input.Plan.Resources
+           where !kept.RunsWithout.IsEmpty
+           let missing = CauseText.Join(kept.RunsWithout)
+           select Degraded.Of(
+               kept.Id,
+               $"{kept.Id} keeps running without the newly added {missing}, which can run on no node. Until that changes, {kept.Id} cannot restart or fail over.",
+               $"ha why {kept.RunsWithout[0]}") with { Part = kept.RunsWithout[0] },
         .. AfterFailures(input.Cib, input.Plan, input.Now),
         .. from note in AgentNotes.Of(input.Cib)
            let id = note.ResourceId

@@ -3,6 +3,7 @@ using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api.Procedures;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Api.Records;
 
@@ -61,7 +62,8 @@ internal static class NodeBuild
         ?? PendingAnnouncement(view, version)
         ?? WitnessPatch.PendingSupport(view)
         ?? Pending(view, RestartAttribute, "true")
-        ?? FeatureLevels.PendingRise(view);
+        ?? FeatureLevels.PendingRise(view)
+        ?? (view.IsCoordinator ? NewResources.PendingUpdate(view.Cib) : null);
 
     /// <summary>Returns the change that sets a transient attribute of this node. Returns null if the attribute has that
     /// value, or if the node has not yet joined an active epoch.</summary>

@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Api.Replies;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Policy.Live;
 
@@ -30,7 +31,8 @@ internal static class PreviewView
     public static Preview Of(Cib cib, CibChange change, long now)
     {
         cib = PolicyEngine.BaseOfPreview(cib, change);
-        var applied = MemberRoles.Apply(cib, change);
+        var recorded = NewResources.Record(cib, change) is { } added ? CibChanges.Apply(cib, added).Cib : cib;
+        var applied = MemberRoles.Apply(recorded, change);
 
         // What is already planned happens without the change, unless it waits for the confirmation.
         var planned = change is CibChange.ConfirmOff

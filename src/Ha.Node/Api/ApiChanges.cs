@@ -11,6 +11,7 @@ using Ha.Cli.Text;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml.Import;
 using Ha.Node.Events;
 using Ha.Policy;
@@ -205,7 +206,9 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
 
         ChangeOutcome? outcome = null;
-        foreach (var step in MemberRoles.Before(before.Cib, change).Append(change))
+        CibChange?[] records =
+            [NewResources.Record(before.Cib, change)];
+        foreach (var step in records.OfType<CibChange>().Concat(MemberRoles.Before(before.Cib, change)).Append(change))
         {
             outcome = outcome is null or ChangeOutcome.Ok
                 ? await Propose(step, ApiServer.PrincipalOf(context), isAgent: false, cancel) : outcome;

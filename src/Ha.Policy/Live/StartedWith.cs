@@ -68,7 +68,11 @@ internal static class StartedWith
     /// <summary>Returns the parameters that have this digest. Returns null if they equal the current parameters or are
     /// no longer stored.</summary>
     public static IReadOnlyDictionary<string, string>? ParametersOf(
-        PolicyRun run, PolicyResource resource, PolicyNode node, string digest)
+        PolicyRun run, PolicyResource resource, PolicyNode node, string digest) =>
+        DefinitionOf(run, resource, node, digest) is { } former ? Read(run, resource, node, former) : null;
+
+    /// <summary>Like <see cref="ParametersOf"/>, but returns the whole earlier definition.</summary>
+    public static Primitive? DefinitionOf(PolicyRun run, PolicyResource resource, PolicyNode node, string digest)
     {
         if (run.Cib.Status.Former.IsEmpty || digest == OperationDigests.Of(run, resource, Tasks.Start, 0, node))
         {
@@ -91,7 +95,7 @@ internal static class StartedWith
 
             if (ParameterDigests.Of(withOwn) == digest || ParameterDigests.Of(values) == digest)
             {
-                return values;
+                return former;
             }
         }
 

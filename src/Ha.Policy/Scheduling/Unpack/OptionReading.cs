@@ -34,7 +34,7 @@ internal static class OptionReading
     private static readonly FrozenSet<string> s_names = PropertyCatalog.Cluster
         .SelectMany(property => new[] { property.Name, property.Alias ?? property.Name })
         .Concat(s_oldNames.SelectMany(pair => new[] { pair.Old, pair.Name }))
-        .Concat(["cluster-name", "have-watchdog", "is-managed-default", ClockCorrection.Option])
+        .Concat(["cluster-name", "have-watchdog", "is-managed-default", ClockCorrection.Option, NewResources.Option])
         .ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Returns true if two lists of properties define the same scheduler options.</summary>
