@@ -31,10 +31,20 @@ internal static class NameLookup
     public static string? UnknownNode(Cib cib, string name)
     {
         var names = cib.Configuration.Nodes.Select(node => node.Name).ToList();
-        return names.Contains(name, StringComparer.Ordinal) ? null
-            : MemberList.Of(cib.Configuration)?.Members.Any(member => member.Name == name) == true
-            ? $"{name} has been added, but has not joined the cluster yet. On {name}, first run the 'ha cluster join' command that 'ha node add' printed."
-            : NotFoundMessage("node", name, names);
+        if (names.Contains(name, StringComparer.Ordinal))
+        {
+            return null;
+        }
+
+        if (cib.Status.Find(name) is { IsProcessUp: true } or { Expected: not null } && names.Count == 0)
+        {
+            return $"{name} has joined the cluster, but the cluster has no configuration yet. Run 'ha apply' first.";
+        }
+
+        return MemberList.Of(cib.Configuration)?.Find(name) is null ? NotFoundMessage("node", name, names)
+            : cib.Status.Find(name) is { IsProcessUp: true }
+            ? $"{name} is joining the cluster, and is still catching up. Try again in a moment."
+            : $"{name} has been added, but has not joined the cluster yet. On {name}, first run the 'ha cluster join' command that 'ha node add' printed.";
     }
 
     /// <summary>Returns the full name of the only node that a short name can mean; otherwise the name itself.</summary>
