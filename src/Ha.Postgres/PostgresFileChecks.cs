@@ -38,6 +38,7 @@ internal static class PostgresFileChecks
     private static string ErrorOf(ValueMap<string> values)
     {
         var (settings, error) = PostgresSettings.Read(values);
-        return settings?.Shared.Error ?? error;
+        return settings is null ? error
+            : settings.Shared.Error is [_, ..] wrong ? wrong : AccessRuleChecks.ErrorOf(settings.AccessRules);
     }
 }

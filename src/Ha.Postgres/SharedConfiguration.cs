@@ -1,3 +1,4 @@
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 
@@ -30,7 +31,7 @@ public static class SharedConfiguration
                 || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '.')
                 || ValueOf(rest) is not { } value)
             {
-                return (values, $"parameter settings has the line '{SafeText.Of(line)}'; expected NAME = VALUE on each line, with single quotes around a value that has spaces");
+                return (values, $"parameter settings has the line '{SafeText.Of(EmbeddedSecrets.Hidden(line))}'; expected NAME = VALUE on each line, with single quotes around a value that has spaces");
             }
 
             name = name.ToLowerInvariant();
@@ -40,7 +41,7 @@ public static class SharedConfiguration
                 return (values, $"parameter settings has {name}, which the cluster or each host must choose; remove that line");
             }
 
-            if ((name, value) is ("wal_level", "minimal") or ("max_wal_senders" or "max_replication_slots", "0"))
+            if (PreventsReplication(name, value))
             {
                 return (values, $"parameter settings has {name} = {value}, which prevents replication; remove that line");
             }
@@ -72,6 +73,11 @@ public static class SharedConfiguration
 
         return block.Length == 0 || file.EndsWith('\n') ? file + block : $"{file}\n{block}";
     }
+
+    // PostgreSQL reads words in any case, and numbers also with a sign, in octal or in hexadecimal.
+    private static bool PreventsReplication(string name, string value) => name == "wal_level"
+        ? value.Equals("minimal", StringComparison.OrdinalIgnoreCase)
+        : name is "max_wal_senders" or "max_replication_slots" && value.Contains('0') && value.All("+-0.xX ".Contains);
 
     private static string[] Lines(string text) =>
         text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

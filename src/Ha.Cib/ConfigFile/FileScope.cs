@@ -266,10 +266,13 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     /// <param name="name">The field, such as params or meta.</param>
     /// <param name="id">The ID to give the default set.</param>
     /// <param name="catalog">The allowed attributes; null to allow any name.</param>
-    public ValueList<AttributeSet> Sets(string name, string id, IReadOnlyList<PropertyDefinition>? catalog)
+    /// <param name="convert">Turns a field's other forms into text; null if there are none.</param>
+    public ValueList<AttributeSet> Sets(
+        string name, string id, IReadOnlyList<PropertyDefinition>? catalog,
+        Func<HoconField, HoconField>? convert = null)
     {
         var sets = new List<AttributeSet>();
-        if (Object(name)?.Attributes(id, catalog) is { } plain)
+        if (Object(name)?.Attributes(id, catalog, convert) is { } plain)
         {
             sets.Add(plain);
         }
@@ -282,7 +285,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
                 Id = setId,
                 Rule = RuleReader.Read(set, "rule"),
                 Score = score is not null && Score.TryParse(score, out var value) ? value : Score.Zero,
-                Values = set.Object("values")?.Attributes(setId, catalog)?.Values ?? [],
+                Values = set.Object("values")?.Attributes(setId, catalog, convert)?.Values ?? [],
                 Origin = set.At,
             });
             set.RejectUnknownKeys(SchemaCatalog.AttributeBlock);
@@ -293,11 +296,12 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
 
     /// <summary>Reads this object as an attribute set and validates each value against its definition. A name that is
     /// not in the catalog is an error; a null catalog allows any name. Returns null if the set is empty.</summary>
-    public AttributeSet? Attributes(string id, IReadOnlyList<PropertyDefinition>? catalog)
+    public AttributeSet? Attributes(
+        string id, IReadOnlyList<PropertyDefinition>? catalog, Func<HoconField, HoconField>? convert = null)
     {
         var values = new List<NameValue>();
         var seen = new Dictionary<string, HoconField>(StringComparer.Ordinal);
-        foreach (var item in body.Fields)
+        foreach (var item in convert is null ? body.Fields : body.Fields.Select(convert))
         {
             if (DefinitionOf(item, catalog) is not (true, var definition) || item.Value is not HoconScalar scalar)
             {

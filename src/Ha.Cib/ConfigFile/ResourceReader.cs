@@ -123,7 +123,8 @@ internal static class ResourceReader
             Id = id,
             Agent = AgentOf(id, agent, body),
             TemplateId = template,
-            Parameters = body.Sets("params", $"{id}-params", null),
+            Parameters = body.Sets(
+                "params", $"{id}-params", null, agent is "ha:postgresql" or "" ? PostgresForms.AsText : null),
             Meta = MetaOf(id, body),
             Utilization = body.Sets("utilization", $"{id}-utilization", null),
             Operations = OperationsOf(id, body).ToValueList(),
