@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
@@ -41,7 +42,8 @@ internal static class BalancerParameters
             && BalancerSchema.Balancer.Keys.Any(key => key.Name == field.Name)
         select new NameValue(
             NameOf(field.Name),
-            field.Value is HoconScalar scalar ? scalar.Text : SectionValues.OneLine(field.Value),
+            field.Value is HoconScalar scalar ? scalar.Text
+                : SectionValues.OneLine(CheckForms.Stored(field.Name, field.Value)),
             FileScope.OriginOf(field.At));
 
     /// <summary>Reads a resource's balancer. Parameters in sets with a rule are ignored.</summary>

@@ -5,6 +5,7 @@ using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Checks;
 using Ha.Resources.Linux;
 using Ha.Resources.Readiness;
+using Ha.Resources.Secrets;
 
 namespace Ha.Balancing;
 
@@ -48,6 +49,9 @@ internal sealed class BalancerRunner(
     private string _error = "";
     private volatile BalancerReport? _report;
     private volatile Observation _readiness = ServerRules.NotRunning;
+
+    /// <summary>Resolves the references among the arguments of check scripts.</summary>
+    public SecretStore Secrets { get; init; } = SecretStore.OfHost;
 
     /// <summary>The state after the last update; null before the first.</summary>
     public BalancerReport? Report => _report;
@@ -251,7 +255,7 @@ internal sealed class BalancerRunner(
 
     private ServerWatch Watch(Balancer balancer, Server server, ServerHealth? health) => new(
         balancer.Id, server, health, _installed is null && _inheritedChains.Contains(Ruleset.MarkerOf(server)), time,
-        Wake, () => _readiness.Readiness.IsNotReady);
+        Wake, () => _readiness.Readiness.IsNotReady, Secrets);
 
     private async Task<string> Install(Balancer balancer, List<ServerStatus> servers)
     {

@@ -31,6 +31,7 @@ internal sealed class ClusterBalancer : IAsyncDisposable
             IsRouted = address => BalancerSection.IsRouted(context.Committed().Configuration, address),
             HasRepliedElsewhere = balancer => balancer.IsUdp && context.Committed().Status.Nodes
                 .Any(node => node.Attributes.EffectiveValue(RepliesAttribute) == balancer.ListenText),
+            Secrets = context.Secrets,
             Strays = new StrayTables(isStray, context.Time),
         };
         _loops = Task.WhenAll(Task.Run(Follow), Task.Run(Publish));

@@ -1,6 +1,7 @@
 using System.Net;
 using Ha.InformationBase.Checks;
 using Ha.Resources.Checks;
+using Ha.Resources.Secrets;
 
 namespace Ha.Balancing;
 
@@ -10,6 +11,7 @@ internal sealed class ServerWatch : IAsyncDisposable
     private static readonly TimeSpan s_outageInterval = TimeSpan.FromSeconds(1);
 
     private readonly Func<bool> _isOutage;
+    private readonly SecretStore _secrets;
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _loop;
@@ -25,11 +27,12 @@ internal sealed class ServerWatch : IAsyncDisposable
     /// <param name="time">The clock.</param>
     /// <param name="changed">Called when <see cref="Health"/> has changed.</param>
     /// <param name="isOutage">Returns true while the balancer has no server in service.</param>
+    /// <param name="secrets">The secrets for a script's arguments.</param>
     public ServerWatch(
         string balancer, Server server, ServerHealth? health, bool wasIn, TimeProvider time, Action changed,
-        Func<bool> isOutage)
+        Func<bool> isOutage, SecretStore secrets)
     {
-        _isOutage = isOutage;
+        (_isOutage, _secrets) = (isOutage, secrets);
         (Server, _health, _inherited) = (server, health, wasIn ? new ServerHealth(true, 0, 0, "") : null);
         _loop = Task.Run(() => Repeat(balancer, server.Check!, time, changed));
     }
@@ -86,7 +89,7 @@ internal sealed class ServerWatch : IAsyncDisposable
         {
             while (true)
             {
-                var result = await CheckProbe.Run(check, target, variables, _end.Token);
+                var result = await CheckProbe.Run(check, target, variables, _secrets, _end.Token);
                 _end.Token.ThrowIfCancellationRequested();
                 var before = _health;
                 var health = ServerRules.Update(check, before ?? _inherited, result);

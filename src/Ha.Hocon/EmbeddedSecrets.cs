@@ -23,6 +23,9 @@ public static partial class EmbeddedSecrets
         text = UrlPassword().Replace(text, "${1}" + Mask + "@");
         text = HttpUrl().Replace(text, url => url.Groups[1].Value + PathToken().Replace(url.Groups[2].Value, Mask));
         text = Authorization().Replace(text, "${1}" + Mask);
+        text = ListedOption().Replace(text, option =>
+            IsSecretOption(option.Groups["name"].Value, option.Groups["value"].Value.Trim('"'))
+                ? $"{option.Groups["lead"].Value}\"{Mask}\"" : option.Value);
         return Option().Replace(text, option =>
         {
             var (name, value) = (option.Groups["name"].Value, option.Groups["value"].Value);
@@ -69,6 +72,10 @@ public static partial class EmbeddedSecrets
 
     [GeneratedRegex("""(?<![\w.-])(?<lead>(?<name>[\w.-]+)=|--(?<name>[\w-]+) +(?!-))(?<value>"[^"]*"|'[^']*'|[^\s,;&?"']+)""")]
     private static partial Regex Option();
+
+    // An option and its value as two items of a list.
+    [GeneratedRegex("""(?<![\w.-])(?<lead>--(?<name>[\w-]+)"?, *)(?!"?--)(?<value>"(?:\\.|[^"\\])*"|[^\s,\]"]+)""")]
+    private static partial Regex ListedOption();
 
     [GeneratedRegex(@"(?<![\w.-])[\w.-]+=")]
     private static partial Regex Name();

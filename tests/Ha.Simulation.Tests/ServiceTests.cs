@@ -16,6 +16,8 @@ public sealed class ServiceTests : IDisposable
     private const string Recipe = ServiceScene.Application
         + "rsc-defaults { resource-stickiness = 100, migration-threshold = 3, failure-timeout = 10m }\n";
 
+    private const string LongTimeout = "resources.app.op.start.timeout = 100s\n";
+
     private ServiceScene _scene = null!;
 
     private SimulatedService Service => _scene.Service;
@@ -39,6 +41,69 @@ public sealed class ServiceTests : IDisposable
         Within(15, () => Service.ServesClients);
         _scene.Wait(30);
         Assert.Equal(("n2", 2, ""), (Service.Holder, Starts, Problems));
+    }
+
+    [Theory, InlineData(2, 25), InlineData(8, 55)]
+    public void A_service_that_a_restart_does_not_repair_moves_after_a_few_usual_starts(int warmUp, int seconds)
+    {
+        Start(2, LongTimeout, warmUp).Break(ServiceFault.Errors, "n2");
+        _scene.Wait(warmUp * 4);
+        Assert.Equal("n2", Service.Holder);
+        Within(seconds - (warmUp * 4), () => Service.ServesClients);
+        Assert.Equal(("n1", 3), (Service.Holder, Starts));
+    }
+
+    [Theory]
+    [InlineData("", true), InlineData("nodes.n1.attributes.standby = on", false)]
+    [InlineData("constraints.location.never { rsc = vip, node = n1, score = -INFINITY }", false)]
+    [InlineData("resources.app.op.start.on-fail = fence", false)]
+    [InlineData("cluster.properties.start-failure-is-fatal = false", false)]
+    public void A_restart_keeps_its_whole_timeout_without_a_ready_standby(string more, bool lacksProgram)
+    {
+        Start(2, LongTimeout + more).Break(ServiceFault.MissingProgram, lacksProgram ? ["n1"] : []);
+        _scene.Wait(20);
+        Service.WarmUp = TimeSpan.FromSeconds(80);
+        _scene.Break(ServiceFault.Hang, "n2");
+        _scene.Wait(110);
+        Assert.Equal(("n2", 2, true), (Service.Holder, Starts, Service.ServesClients));
+    }
+
+    [Fact]
+    public void A_start_that_follows_no_failure_keeps_its_whole_timeout()
+    {
+        Start(2, LongTimeout).Break(ServiceFault.Hang, "n2");
+        Within(15, () => Starts == 2 && Service.ServesClients);
+        _scene.Commit(new CibChange.SetMeta("app", "target-role", "Stopped", ""));
+        _scene.Wait(5);
+        Service.WarmUp = TimeSpan.FromSeconds(80);
+        _scene.Commit(new CibChange.SetMeta("app", "target-role", "Started", ""));
+        Within(90, () => Service.ServesClients);
+        Assert.Equal(("n2", 3), (Service.Holder, Starts));
+    }
+
+    [Fact]
+    public void A_service_that_rejects_its_check_keeps_running_with_a_warning_and_can_move()
+    {
+        Start(2, LongTimeout);
+        Service.RejectsCheck = true;
+        _scene.Wait(300);
+        Assert.Equal((1, "agent-warning/app/n2"), (Starts, Problems));
+        Assert.Equal("", Move("n1"));
+        _scene.Wait(300);
+        Assert.Equal((2, "agent-warning/app/n1"), (Starts, Problems));
+        Service.RejectsCheck = false;
+        Within(5, () => Problems.Length == 0);
+    }
+
+    [Fact]
+    public void A_service_that_rejects_its_check_from_its_start_stays_on_the_last_node()
+    {
+        Start(2).Commit(new CibChange.SetMeta("app", "target-role", "Stopped", ""));
+        _scene.Wait(5);
+        Service.RejectsCheck = true;
+        _scene.Commit(new CibChange.SetMeta("app", "target-role", "Started", ""));
+        _scene.Wait(300);
+        Assert.Equal(("n1", 3, "DEGRADED"), (Service.Holder, Starts, _scene.Status.State));
     }
 
     [Fact]

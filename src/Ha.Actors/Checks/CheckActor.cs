@@ -12,7 +12,8 @@ namespace Ha.Actors.Checks;
 /// <summary>An agent's result that the resource's check must confirm. The executor receives the final result.</summary>
 internal sealed record UnconfirmedResult(string OperationId, AgentRequest Request, AgentResult Result);
 
-/// <summary>Runs the checks of the resources on this node, as <see cref="CheckRules"/> decides.</summary>
+/// <summary>Runs the checks of the resources on this node, as <see cref="CheckRules"/> and
+/// <see cref="StartRules"/> decide.</summary>
 /// <remarks>A check repeats on its own, so that a slow one delays no stop. A monitor only reads its state, and runs at
 /// once when that changes.</remarks>
 public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts ports) : UntypedActor, IWithTimers
@@ -23,6 +24,7 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
 
     // The resources whose check has changed, and has not passed since.
     private readonly HashSet<string> _untested = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, StartMemory> _memories = new(StringComparer.Ordinal);
     private Cib _cib = Cib.Empty;
 
     /// <inheritdoc/>
@@ -40,9 +42,7 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
                 Follow(changed.View.Cib);
                 break;
             case UnconfirmedResult { Request.Action: OperationName.Start } start:
-                _untested.Remove(IdOf(start));
-                _watches.Remove(IdOf(start));
-                Continue(new Start(start, Context.Now, Context.Now, CheckStreak.None));
+                Begin(start);
                 break;
             case UnconfirmedResult monitor:
                 End(monitor, _watches.GetValueOrDefault(IdOf(monitor)) is { } state
@@ -85,6 +85,15 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
         }
 
         _cib = cib;
+        _memories.Keys.Except(checks.Keys).ToList().ForEach(id => _memories.Remove(id));
+        foreach (var id in checks.Keys.Where(id => checks[id].Http is { DoubtsClientErrors: true }))
+        {
+            if (StartRules.IsDegraded(cib, id) is { } isDegraded && isDegraded != MemoryOf(id).WasDegraded)
+            {
+                _memories[id] = MemoryOf(id) with { WasDegraded = isDegraded };
+            }
+        }
+
         var running = (checks.IsEmpty ? [] : cib.Status.Find(ports.Config.Self)?.History ?? [])
             .Where(one =>
                 RemoteChecks.IsMonitored(one) && ActivityChecks.Of(one) is Activity.Started or Activity.Promoted)
@@ -128,6 +137,18 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
     private AgentResult Judge(AgentResult result, Watch watch) =>
         CheckRules.OfMonitor(result, watch.Check, watch.Streak, _untested.Contains(watch.Id));
 
+    private StartMemory MemoryOf(string id) => _memories.GetValueOrDefault(id) ?? new();
+
+    private void Begin(UnconfirmedResult start)
+    {
+        var (id, failure) = (IdOf(start), StartRules.FailureBefore(_cib, ports.Config.Self, start.Request.ResourceId));
+        var isRestart = failure is not null && failure != MemoryOf(id).Answered;
+        _memories[id] = MemoryOf(id) with { Answered = failure };
+        _untested.Remove(id);
+        _watches.Remove(id);
+        Continue(new Start(start, Context.Now, Context.Now, CheckStreak.None, isRestart));
+    }
+
     // The administrator may correct or remove the check, or disable or move the resource, while a start waits.
     private void Continue(Start start)
     {
@@ -145,9 +166,11 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
 
     private void OnStartChecked(Start start, ServiceCheck check)
     {
-        var waited = Context.Now - start.BeganAt;
-        if (CheckRules.OfStart(start.Of.Request, start.Of.Result, check, start.Streak, waited) is { } result)
+        var (id, waited) = (IdOf(start.Of), Context.Now - start.BeganAt);
+        var waiting = new WaitingStart(start.Of.Request, start.Of.Result, start.Streak, waited, start.IsRestart);
+        if (StartRules.Judge(waiting, check, MemoryOf(id), _cib, ports.Config.Self) is { } result)
         {
+            _memories[id] = start.Streak.Last.IsGood ? MemoryOf(id).AfterPassed(result.Took) : MemoryOf(id);
             End(start.Of, result);
             return;
         }
@@ -192,7 +215,8 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
 
     private sealed record Checked(Watch Watch, ProbeResult Result, TimeSpan BeganAt);
 
-    private sealed record Start(UnconfirmedResult Of, TimeSpan BeganAt, TimeSpan MonitoredAt, CheckStreak Streak);
+    private sealed record Start(
+        UnconfirmedResult Of, TimeSpan BeganAt, TimeSpan MonitoredAt, CheckStreak Streak, bool IsRestart);
 
     private sealed record StartChecked(Start Start, ServiceCheck Check);
 

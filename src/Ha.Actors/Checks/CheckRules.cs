@@ -14,22 +14,24 @@ internal sealed record CheckStreak(ProbeResult Last, int InARow)
 {
     public static CheckStreak None { get; } = new(ProbeResult.Passed, 0);
 
-    public CheckStreak After(ProbeResult result) => new(
-        result, (result.IsGood, result.IsNotRun) == (Last.IsGood, Last.IsNotRun) ? Math.Min(InARow, 1 << 20) + 1 : 1);
+    public CheckStreak After(ProbeResult result) =>
+        new(result, OutcomeOf(result) == OutcomeOf(Last) ? Math.Min(InARow, 1 << 20) + 1 : 1);
 
-    public bool HasFailed(ServiceCheck check) => Last is { IsGood: false, IsNotRun: false } && InARow >= check.Fall;
+    public bool HasFailed(ServiceCheck check) =>
+        Last is { IsGood: false, IsNotRun: false, IsDoubtful: false } && InARow >= check.Fall;
+
+    private static (bool, bool, bool) OutcomeOf(ProbeResult result) =>
+        (result.IsGood, result.IsNotRun, result.IsDoubtful);
 }
 
 /// <summary>Decides what the results of a resource's check mean for its operations. Pure functions.</summary>
 /// <remarks>A check that cannot run restarts nothing. Neither does one that was added or changed while the resource
-/// ran, until it has passed once, because a typing mistake would otherwise stop a healthy service.</remarks>
+/// ran, until it has passed once, because a typing mistake would otherwise stop a healthy service. Nor does
+/// a doubtful answer, such as status 401 after the site has added a login.</remarks>
 internal static class CheckRules
 {
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_longestStartPause = TimeSpan.FromSeconds(1);
-
-    // The agent may have used up the timeout, because a unit can extend it.
-    private static readonly TimeSpan s_shortestStartWait = TimeSpan.FromSeconds(10);
 
     /// <summary>True if the check has a say in the result of this call.</summary>
     public static bool AppliesTo(AgentRequest request, Configuration configuration) =>
@@ -83,24 +85,12 @@ internal static class CheckRules
             return With(degraded, "its new check has never passed, so correct the check or the service before the next start");
         }
 
-        return streak.HasFailed(check) ? With(failed, "its check failed") : result;
-    }
-
-    /// <summary>Returns the result of a start whose agent has succeeded, or null to keep waiting.</summary>
-    public static AgentResult? OfStart(
-        AgentRequest request, AgentResult result, ServiceCheck check, CheckStreak streak, TimeSpan waited)
-    {
-        var ended = result with { Took = result.Took + waited };
-        if (streak.Last.IsNotRun || (streak.Last.IsGood && streak.InARow >= check.Rise))
+        if (streak.Last.IsDoubtful && streak.InARow >= check.Fall)
         {
-            return ended;
+            return With(degraded, "it answers, but rejects its check, so correct the check's path or list this status in check.status");
         }
 
-        return ended.Took < request.Timeout || waited < s_shortestStartWait || streak.Last.IsGood ? null : ended with
-        {
-            ExitCode = OcfExit.Failed,
-            ExitReason = $"its check did not pass within the start timeout of {request.Timeout.TotalSeconds:0} s: {streak.Last.Failure}",
-        };
+        return streak.HasFailed(check) ? With(failed, "its check failed") : result;
     }
 
     /// <summary>Returns the pause after a run. A run that timed out has already waited.</summary>

@@ -45,7 +45,7 @@ internal static class RemoteCheckRules
         var hasFailed = state.Streak.HasFailed(endpoint.Check);
         var isAlone = state.HasFailedAlone
             || (hasFailed && RemoteChecks.Of(cib, endpoint).State == RemoteChecks.Verified);
-        var counts = !state.Streak.Last.IsNotRun
+        var counts = state.Streak.Last is { IsNotRun: false, IsDoubtful: false }
             && (state.Result?.Reached == endpoint.Target || (!isAlone && ShouldReach(cib, self, endpoint)));
         var conclusion = !counts ? RemoteChecks.NotVerified
             : hasFailed ? RemoteChecks.Unreachable : RemoteChecks.Pending;

@@ -77,12 +77,15 @@ internal static class ServiceConditions
         {
             if (Differences(cib, member.Id, targets.Holders.Union(targets.Nodes)) is [_, ..] differences)
             {
-                yield return NodesDiffer.Of(member.Id, $"{member.Id} is not the same on all nodes: {string.Join("; ", differences.Take(3))}.");
+                var verb = differences.Exists(one => one.IsCertain) ? "is not" : "may not be";
+                var texts = differences.OrderBy(one => !one.IsCertain).Take(3).Select(one => one.Text);
+                yield return NodesDiffer.Of(member.Id, $"{member.Id} {verb} the same on all nodes: {string.Join("; ", texts)}.");
             }
         }
     }
 
-    private static List<string> Differences(Cib cib, string resource, IEnumerable<string> nodes) =>
+    private static List<(string Text, bool IsCertain)> Differences(
+        Cib cib, string resource, IEnumerable<string> nodes) =>
     [
         .. from node in nodes.Order(StringComparer.Ordinal)
            from line in ResourceReadiness.Of(cib.Status.Find(node), resource).Digests.Split('\n')
@@ -90,10 +93,13 @@ internal static class ServiceConditions
            where parts.Length == 2
            group (Node: node, Digest: parts[0]) by parts[1] into ofFile
            let versions = ofFile.Distinct().ToLookup(one => one.Digest, one => one.Node)
-           where versions.Count > 1 || versions.Contains(ResourceReadiness.Missing)
-           select versions.Contains(ResourceReadiness.Missing)
-               ? $"{ofFile.Key} is missing on {CauseText.Join(versions[ResourceReadiness.Missing])}"
-               : $"{ofFile.Key} differs between {string.Join(" and ", versions.Select(same => string.Join('+', same)))}",
+           let isNote = versions.Contains(ResourceReadiness.NotCompared)
+           where versions.Count > 1 || versions.Contains(ResourceReadiness.Missing) || isNote
+           select (isNote ? $"on {CauseText.Join(versions[ResourceReadiness.NotCompared])}, {ofFile.Key}"
+               : versions.Contains(ResourceReadiness.Missing)
+                   ? $"{ofFile.Key} is missing on {CauseText.Join(versions[ResourceReadiness.Missing])}"
+                   : $"{ofFile.Key} differs between {string.Join(" and ", versions.Select(same => string.Join('+', same)))}",
+               !isNote),
     ];
 
     private static IEnumerable<Condition> Copies(Cib cib) =>

@@ -112,7 +112,13 @@ internal static class FeatureLevels
             }
         }
 
-        return null;
+        // Release 1.0 has the same level, but passes such a reference to the script as text.
+        var addsSecret = Adds(configuration => configuration.Resources.SelectMany(ResourceTree.Of)
+            .Concat(configuration.Templates).Where(one => CommandSecrets.ReferencesOf(one).Any())
+            .Select(one => one.Id));
+        return !NodeVersions.AreEqual(before.Status) && addsSecret(change, before, after)
+            ? "The nodes run different versions of ha, and an older one may not support secrets in a check. Finish the upgrade, and try again."
+            : null;
     }
 
     /// <summary>Returns true if probes use the compact log entries, which an older node could not decode.</summary>

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -6,7 +7,7 @@ namespace Ha.InformationBase.Checks;
 
 /// <summary>Stores a resource's <c>check</c> and <c>same-files</c> in meta attributes, as HOCON text on one line. Only
 /// a template passes them on.</summary>
-public static class CheckAttributes
+public static partial class CheckAttributes
 {
     private const string Check = "check", Files = "same-files";
     private const int MaxFiles = 32;
@@ -24,15 +25,29 @@ public static class CheckAttributes
     /// <summary>Validates both settings of a resource in a file, and returns their attributes.</summary>
     internal static IEnumerable<NameValue> Read(FileScope resource)
     {
+        if (resource.Raw(Check) is HoconObject)
+        {
+            CheckMistakes.RefuseCommandLine(resource.Object(Check)!);
+        }
+
         _ = CheckIn(resource);
         if (resource.Texts(Files) is var files && (files.Count > MaxFiles || !files.All(IsAbsolute)))
         {
             SectionValues.ReportError(resource, Files, $"{resource.Join(Files)} has a relative path, or too many", $"list at most {MaxFiles} paths that start with /");
         }
+        else if (files.FirstOrDefault(path => SeveralPaths().IsMatch(path)) is { } several)
+        {
+            SectionValues.ReportInvalid(resource, Files, several, "make each path a list item of its own");
+        }
+        else if (files.FirstOrDefault(path => UnsupportedPattern().IsMatch(path)) is { } pattern)
+        {
+            SectionValues.ReportInvalid(resource, Files, pattern, "use only * and ?, and only in the last part of the path, or name the directory");
+        }
 
         return from field in resource.Fields
                where s_names.Contains(field.Name) && field.Value is not HoconScalar { IsNull: true }
-               let value = field.Name == Files ? HoconWriter.List(files.Select(HoconWriter.Text)) : field.Value
+               let value = field.Name == Files ? HoconWriter.List(files.Select(HoconWriter.Text))
+                   : CheckForms.Stored(Check, field.Value)
                orderby field.Name == Files
                select new NameValue(field.Name, SectionValues.OneLine(value), FileScope.OriginOf(field.At));
     }
@@ -85,4 +100,10 @@ public static class CheckAttributes
         new(HoconWriter.Object(FieldsOf(resource.Meta)), resource.Id, new ReadContext());
 
     private static bool IsAbsolute(string path) => path.StartsWith('/') && !path.Contains('\0');
+
+    [GeneratedRegex(@"[\s,;]/")]
+    private static partial Regex SeveralPaths();
+
+    [GeneratedRegex(@"[*?].*/|\*\*|\{[^{}]*,[^{}]*\}")]
+    private static partial Regex UnsupportedPattern();
 }

@@ -23,9 +23,13 @@ internal static class CheckReader
     {
         var errors = scope.Diagnostics.ErrorCount;
         var check = Read(scope, s_ofResource);
-        if (check is { Http: { } http, Port: null })
+        if (check is { Http: { } http })
         {
-            return check with { Port = http.IsTls ? 443 : 80 };
+            var tolerant = http with { Statuses = HttpProbe.SuccessfulOrRedirected, DoubtsClientErrors = true };
+            return check with
+            {
+                Port = check.Port ?? (http.IsTls ? 443 : 80), Http = scope.Texts("status").IsEmpty ? tolerant : http,
+            };
         }
 
         if (check is { Command.IsEmpty: true, Port: null } && errors == scope.Diagnostics.ErrorCount)
@@ -56,7 +60,7 @@ internal static class CheckReader
             return check with { Address = target.Address, Port = target.Port, Http = request };
         }
 
-        if (scope.Text("tcp") is not { } tcp)
+        if (CheckForms.WithAddress(scope.Text("tcp")) is not { } tcp)
         {
             return check;
         }
@@ -77,8 +81,13 @@ internal static class CheckReader
 
     private static ServiceCheck? Read(FileScope scope, ServiceCheck defaults)
     {
-        var (command, address, http) = (scope.Texts("command"), scope.Text("address"), scope.Text("http"));
-        defaults = WithTarget(scope, http, defaults);
+        var (address, http) = (CheckForms.WithAddress(scope.Text("address")), CheckForms.WithAddress(scope.Text("http")));
+        var (command, target) = (CheckMistakes.CommandOf(scope), WithTarget(scope, http, new ServiceCheck()));
+        defaults = defaults with
+        {
+            Address = target.Address ?? defaults.Address, Port = target.Port ?? defaults.Port,
+            Http = target.Http ?? defaults.Http,
+        };
         var check = new ServiceCheck
         {
             Http = HttpOf(scope, defaults.Http?.Path ?? http, defaults.Http),
@@ -93,7 +102,7 @@ internal static class CheckReader
                 ?? defaults.Timeout,
             Rise = InRange(scope, "rise", 1, MaxRuns) ?? defaults.Rise,
             Fall = InRange(scope, "fall", 1, MaxRuns) ?? defaults.Fall,
-            IsRemote = scope.Boolean("remote") ?? true,
+            IsRemote = BooleanOf(scope, "remote") ?? true,
         };
         if (address is not null && check.Address is null)
         {
@@ -106,18 +115,21 @@ internal static class CheckReader
         }
         else if (!command.IsEmpty && (!command[0].StartsWith('/') || command.Any(word => word.Contains('\0'))))
         {
-            ReportInvalid(scope, "command", command[0], "use the program's absolute path, and make each argument a separate list item");
+            ReportInvalid(scope, "command", command[0].Split(' ')[0], "use the program's absolute path, and make each argument a separate list item");
         }
 
-        var isEnabled = scope.Boolean("enabled") ?? true;
+        // A URL without a port leaves the choice to the key.
+        var hasPort = target.Http is null || http!.Split('/')[2].EndsWith($":{target.Port}", StringComparison.Ordinal);
+        CheckMistakes.OfKeys(scope, check, hasPort ? target : target with { Port = null });
+        var isEnabled = BooleanOf(scope, "enabled") ?? true;
         scope.RejectUnknownKeys(CheckSchema.OfServer);
         return isEnabled ? check : null;
     }
 
     private static HttpProbe? HttpOf(FileScope scope, string? path, HttpProbe? inherited)
     {
-        var host = scope.Text("host") ?? inherited?.Host ?? "";
-        var isTls = scope.Boolean("tls") ?? inherited?.IsTls ?? false;
+        var host = scope.Text("host") ?? CheckForms.HostOf(scope.Text("http")) ?? inherited?.Host ?? "";
+        var isTls = BooleanOf(scope, "tls") ?? inherited?.IsTls ?? false;
         var statuses = scope.Texts("status").Select(text => StatusOf(scope, text)).ToValueList();
         if (path is null)
         {
@@ -131,7 +143,7 @@ internal static class CheckReader
 
         if (!path.StartsWith('/') || !HttpProbe.IsSafe(path))
         {
-            ReportInvalid(scope, "http", path, $"write a path that starts with / or a URL with an IP address, in at most {HttpProbe.MaxLength} ASCII characters, and percent-encode spaces");
+            ReportInvalid(scope, "http", path, $"write a path that starts with / or a URL with an IP address or localhost, in at most {HttpProbe.MaxLength} ASCII characters, and percent-encode spaces");
         }
 
         if (!HttpProbe.IsSafe(host))
@@ -154,6 +166,9 @@ internal static class CheckReader
 
         return (codes[0], codes[^1]);
     }
+
+    private static bool? BooleanOf(FileScope scope, string key) =>
+        CheckForms.Boolean(scope.Raw(key)) ?? scope.Boolean(key);
 
     private static void Refuse(FileScope scope, string key, string what, string fix) =>
         scope.Diagnostics.Error("HA2180", scope.PlaceOf(key), what, fix);

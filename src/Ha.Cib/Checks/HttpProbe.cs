@@ -12,8 +12,14 @@ public sealed record HttpProbe(string Path, string Host, bool IsTls, ValueList<(
     /// <summary>The maximum length of <see cref="Path"/> and of <see cref="Host"/>.</summary>
     public const int MaxLength = 1024;
 
-    /// <summary>The statuses that count as success by default.</summary>
+    /// <summary>The statuses that count as success by default for a balancer or a router.</summary>
     public static ValueList<(int First, int Last)> Successful => [(200, 299)];
+
+    /// <summary>The default for a resource, which must not be restarted for a redirect.</summary>
+    public static ValueList<(int First, int Last)> SuccessfulOrRedirected => [(200, 399)];
+
+    /// <summary>True if a status from 400 to 499 causes only a warning.</summary>
+    public bool DoubtsClientErrors { get; init; }
 
     /// <summary>True if the text cannot end a field of the request or add another.</summary>
     public static bool IsSafe(string text) =>

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 
 namespace Ha.InformationBase.ConfigFile;
 
@@ -13,7 +14,8 @@ public static class SecretChecks
 
     /// <summary>Returns the value for display, with plain-text secrets masked.</summary>
     public static string Masked(string name, string value) =>
-        IsSecret(name) && !IsReference(value) && value.Length > 0 ? "*****" : EmbeddedSecrets.Hidden(value);
+        IsSecret(name) && !IsReference(value) && value.Length > 0 ? "*****"
+            : EmbeddedSecrets.Hidden(CommandSecrets.Masked(value));
 
     /// <summary>True if the value is a reference to a secret rather than the secret itself.</summary>
     public static bool IsReference(string value) =>

@@ -53,8 +53,18 @@ internal static class SectionValues
         return null;
     }
 
-    public static void ReportInvalid(FileScope scope, string key, string text, string fix) =>
-        ReportError(scope, key, $"{scope.Join(key)} has the invalid value '{NameChecks.ForDisplay(text)}'", fix);
+    // An invalid URL can hide its password from any pattern, so text with an @ is never shown.
+    public static void ReportInvalid(FileScope scope, string key, string text, string fix)
+    {
+        if (text.Contains('@'))
+        {
+            scope.Diagnostics.PrivateError(
+                "HA2011", scope.PlaceOf(key), $"{scope.Join(key)} has an invalid value, and cannot contain a user or a password", fix);
+            return;
+        }
+
+        ReportError(scope, key, $"{scope.Join(key)} has the invalid value '{NameChecks.ForDisplay(EmbeddedSecrets.Hidden(text))}'", fix);
+    }
 
     public static void ReportError(FileScope scope, string name, string what, string fix) =>
         scope.Diagnostics.Error("HA2011", scope.PlaceOf(name), what, fix);

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 
 namespace Ha.InformationBase.Model;
@@ -70,31 +71,31 @@ public static class ConfigurationDiff
     private static void Put(
         List<(string Path, string Line)> lines, string name, string path, HoconValue? was, HoconValue? next)
     {
-        var column = path.PadRight(PathColumns);
+        var (column, isCheck) = (path.PadRight(PathColumns), path.EndsWith($".check.{name}", StringComparison.Ordinal));
+        string Show(HoconValue value) => HoconWriter.Line(Masked(name, value, isCheck));
         if (was is null && next is not null)
         {
-            lines.Add((path, $"+ {column} {Show(name, next)}"));
+            lines.Add((path, $"+ {column} {Show(next)}"));
         }
         else if (was is not null && next is null)
         {
-            lines.Add((path, $"- {column} {Show(name, was)}"));
+            lines.Add((path, $"- {column} {Show(was)}"));
         }
         else if (was is not null && next is not null && HoconWriter.Line(was) != HoconWriter.Line(next))
         {
-            lines.Add((path, $"~ {column} {Show(name, was)} → {Show(name, next)}"));
+            lines.Add((path, $"~ {column} {Show(was)} → {Show(next)}"));
         }
     }
 
-    private static string Show(string name, HoconValue value) => HoconWriter.Line(Masked(name, value));
-
-    private static HoconValue Masked(string name, HoconValue value) => value switch
+    private static HoconValue Masked(string name, HoconValue value, bool isCheck) => value switch
     {
         HoconObject body =>
-            HoconWriter.Object(body.Fields.Select(field => (field.Name, Masked(field.Name, field.Value)))),
+            HoconWriter.Object(body.Fields.Select(one => (one.Name, Masked(one.Name, one.Value, name == "check")))),
         HoconScalar scalar when SecretChecks.IsSecret(name) && !SecretChecks.IsReference(scalar.Text) =>
             HoconWriter.Text("*****"),
-        HoconScalar scalar when EmbeddedSecrets.AreIn(scalar.Text) =>
-            HoconWriter.Text(EmbeddedSecrets.Hidden(scalar.Text)),
+        _ when name == "command" && (value is HoconArray || isCheck) => CommandSecrets.Masked(name, value),
+        HoconScalar scalar when SecretChecks.Masked(name, scalar.Text) is var shown && shown != scalar.Text =>
+            HoconWriter.Text(shown),
         HoconArray list when name == "recipients" => HoconWriter.List(
             list.Items.Select(item => HoconWriter.Text(EmbeddedSecrets.HostOnly(item.AsText() ?? "")))),
         HoconArray list when EmbeddedSecrets.AreIn(HoconWriter.Line(list)) => HoconWriter.Text("*****"),

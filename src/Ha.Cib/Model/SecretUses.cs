@@ -1,3 +1,5 @@
+using Ha.InformationBase.Checks;
+
 namespace Ha.InformationBase.Model;
 
 /// <summary>Finds the references to a stored secret.</summary>
@@ -8,7 +10,8 @@ public static class SecretUses
     {
         var reference = $"secret://{name}";
         var resources = configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
-            .Where(resource => resource.Parameters.Any(set => set.Values.Any(pair => pair.Value == reference)));
+            .Where(resource => resource.Parameters.Any(set => set.Values.Any(pair => pair.Value == reference))
+                || CommandSecrets.ReferencesOf(resource).Any(use => use.Reference == reference));
         var alerts = configuration.Alerts.Where(alert =>
             alert.Recipients.Contains(reference) || alert.Parameters.Any(pair => pair.Value == reference));
         return [.. resources.Select(resource => resource.Id), .. alerts.Select(alert => alert.Id)];

@@ -35,6 +35,10 @@ public sealed record ResourceReadiness(
     /// <summary>The digest of a file that does not exist.</summary>
     public const string Missing = "missing";
 
+    /// <summary>The digest of a line that says what was not compared, in place of a name. Release 1.0 finds no
+    /// difference in such lines, and so ignores them.</summary>
+    public const string NotCompared = "-";
+
     /// <summary>The entry that a report omits.</summary>
     public static ResourceReadiness Ready { get; } = new(ReadinessStates.Ready);
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
@@ -60,8 +61,8 @@ internal static class EncodedCibCache
             case JsonValue scalar when scalar.TryGetValue(out string? text):
                 var isRecipient = scalar.Parent is JsonArray { Parent: JsonObject } list
                     && list.GetPropertyName() == nameof(Alert.Recipients);
-                if ((isRecipient ? EmbeddedSecrets.HostOnly(text) : EmbeddedSecrets.Hidden(text)) is var shown
-                    && shown != text)
+                if ((isRecipient ? EmbeddedSecrets.HostOnly(text) : EmbeddedSecrets.Hidden(CommandSecrets.Masked(text)))
+                    is var shown && shown != text)
                 {
                     scalar.ReplaceWith(shown);
                 }

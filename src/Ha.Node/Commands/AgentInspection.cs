@@ -1,5 +1,6 @@
 using Ha.Cli;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands.HostChecks;
@@ -236,7 +237,9 @@ internal static class AgentInspection
     private static IReadOnlyList<Diagnostic> MissingSecrets(Primitive primitive, SecretStore secrets)
     {
         var diagnostics = new DiagnosticList();
-        foreach (var pair in Environment.IsPrivilegedProcess ? primitive.Parameters.SelectMany(set => set.Values) : [])
+        var pairs = primitive.Parameters.SelectMany(set => set.Values).Concat(
+            CommandSecrets.ReferencesOf(primitive).Select(use => use.Attribute with { Value = use.Reference }));
+        foreach (var pair in Environment.IsPrivilegedProcess ? pairs : [])
         {
             if (pair.Value is { } value && SecretChecks.IsReference(value)
                 && secrets.Find(value, out _) is { Length: > 0 } error)

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Ha.InformationBase.Checks;
+using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Checks;
 
@@ -13,7 +14,8 @@ internal static class CheckProbe
 
     /// <summary>Runs the check against a target. A script also gets the given environment variables.</summary>
     public static Task<ProbeResult> Run(
-        ServiceCheck check, IPEndPoint target, KeyValuePair<string, string>[] variables, CancellationToken cancel)
+        ServiceCheck check, IPEndPoint target, KeyValuePair<string, string>[] variables, SecretStore secrets,
+        CancellationToken cancel)
     {
         if (check.Command.IsEmpty)
         {
@@ -25,7 +27,7 @@ internal static class CheckProbe
             ["HA_SERVER_ADDRESS"] = target.Address.ToString(),
             ["HA_SERVER_PORT"] = target.Port.ToString(CultureInfo.InvariantCulture),
         };
-        return ScriptProbe.Run(check.Command, check.User, environment, check.Timeout, cancel);
+        return ScriptProbe.Run(check.Command, check.User, environment, check.Timeout, cancel, secrets);
     }
 
     /// <summary>Checks a virtual IP that another node has, unless the result would describe only this host.</summary>

@@ -23,6 +23,9 @@ public readonly record struct ProbeResult(string Failure, bool IsUnreachable = f
     /// <summary>True if this host could not run the check, so the result shows nothing about the service.</summary>
     public bool IsNotRun { get; init; }
 
+    /// <summary>True if the service has answered, but rejected the request. The check may be what is wrong.</summary>
+    public bool IsDoubtful { get; init; }
+
     /// <summary>True if the check has passed.</summary>
     public bool IsGood => Failure.Length == 0;
 }
@@ -125,7 +128,11 @@ internal static class NetworkProbe
 
         await Discard(response, buffer, left, cancel);
         return http.Statuses.Any(range => status >= range.First && status <= range.Last)
-            ? ProbeResult.Passed : new($"GET {http.Path} returned status {status}");
+            ? ProbeResult.Passed
+            : new($"GET {EmbeddedSecrets.Hidden(http.Path)} returned status {status}")
+            {
+                IsDoubtful = http.DoubtsClientErrors && status is >= 400 and < 500,
+            };
     }
 
     // Reads up to the end of the first empty line, and returns how many more bytes may be read.

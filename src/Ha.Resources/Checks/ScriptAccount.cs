@@ -34,7 +34,7 @@ internal static class ScriptAccount
         }
 
         var parts = user.Split(':', 2);
-        var name = parts[0].Length > 0 ? parts[0] : s_default.Value;
+        var name = NameIn(user);
         if (Find(name) is not { } account)
         {
             return $"the user '{SafeText.Of(name)}' does not exist on this host";
@@ -54,6 +54,15 @@ internal static class ScriptAccount
         ];
         return "";
     }
+
+    /// <summary>Returns the user for a router's track script. If root's own program would run another user's code, that
+    /// user replaces root, because a refusal would make the router give up its addresses on every host.</summary>
+    public static string OfTrackScript(string user, IReadOnlyList<string> command) =>
+        Environment.IsPrivilegedProcess && Find(NameIn(user)) is { User: 0 }
+        && ScriptSecurity.FirstUnsafe(command) is { Owner: var owner } && ScriptSecurity.IsProgramSafe(command[0])
+            ? (owner == 0 ? null : NameService.User(owner)?.Name) ?? "nobody" : user;
+
+    private static string NameIn(string user) => user.Split(':')[0] is [_, ..] name ? name : s_default.Value;
 
     public static (uint User, uint Group)? Find(string name)
     {

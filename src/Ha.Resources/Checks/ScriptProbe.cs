@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Ha.Resources.Linux.Processes;
+using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Checks;
 
@@ -10,16 +11,24 @@ internal static class ScriptProbe
 
     /// <summary>Runs the script once. Exit status 0 means success.</summary>
     /// <param name="user">USER or USER:GROUP; empty for the default of <see cref="ScriptAccount"/>.</param>
+    /// <param name="secrets">Resolves the references among the arguments; null for the host's default store.</param>
     public static async Task<ProbeResult> Run(
         IReadOnlyList<string> command, string user, IReadOnlyDictionary<string, string> environment, TimeSpan timeout,
-        CancellationToken cancel)
+        CancellationToken cancel, SecretStore? secrets = null)
     {
         if (ScriptAccount.Prepare(user, command, out var whole) is { Length: > 0 } refusal)
         {
             return new(refusal) { IsNotRun = true };
         }
 
-        var end = await ChildProcess.Run(whole[0], whole, environment, "", timeout, cancel, KeptBytes);
+        // Only the child gets the secrets. Every message is made from the command as it was written.
+        var (missing, resolved) = await ScriptSecrets.Resolve(whole, secrets ?? SecretStore.OfHost, cancel);
+        if (missing.Length > 0)
+        {
+            return new(missing) { IsNotRun = true };
+        }
+
+        var end = await ChildProcess.Run(whole[0], resolved, environment, "", timeout, cancel, KeptBytes);
 
         // setpriv and env exit with 126 or 127 if they cannot execute the script.
         var whyNotRun = end.SpawnError != 0 ? $"{command[0]} cannot be started ({Marshal.GetPInvokeErrorMessage(end.SpawnError)})"
@@ -47,7 +56,8 @@ internal static class ScriptProbe
 
         // The later arguments of an interpreter may be the very files that the script checks.
         var run = ScriptSecurity.WithoutEnv(command);
-        var script = run.Count > 1 && ScriptSecurity.FilesOf(run).Contains(run[1]) ? run[1] : run[0];
+        var script = run.Count > 1 && run[1].StartsWith('/') && File.Exists(run[1]) && CodeFiles.TextOf(run[0]) is null
+            && !KnownPrograms.IsHarmless(run[0], []) ? run[1] : run[0];
         if (!errors.Contains(script, StringComparison.Ordinal)
             || ScriptAccount.Prepare(user, ["/usr/bin/test", "-r", script], out var test).Length > 0)
         {

@@ -2,31 +2,25 @@ using Ha.Hocon;
 
 namespace Ha.Resources.Checks;
 
-/// <summary>Checks that only root can modify a command that is about to run as root: the executable, any script passed
-/// to an interpreter, and every directory on their paths.</summary>
+/// <summary>Checks that only root can modify the code that a command is about to run as root: its
+/// <see cref="CommandFiles"/>, and every directory on their paths.</summary>
 internal static class ScriptSecurity
 {
     private const int MaxLinks = 40;
-
-    // For these programs, the files named in the arguments are checked too.
-    private static readonly string[] s_interpreters =
-        ["sh", "bash", "dash", "ash", "ksh", "zsh", "perl", "python", "ruby", "php", "node"];
 
     /// <summary>Returns a description of the first path that a non-root user can modify, or null if there is
     /// none.</summary>
     /// <param name="command">The executable's absolute path, followed by its arguments.</param>
     public static string? Problem(IReadOnlyList<string> command, uint trustedUser = 0) =>
-        FilesOf(command).Select(path => ProblemOf(path, trustedUser)).FirstOrDefault(problem => problem is not null);
+        FirstUnsafe(command, trustedUser)?.Problem;
 
-    /// <summary>Returns the programs and scripts that a command executes.</summary>
-    public static IEnumerable<string> FilesOf(IReadOnlyList<string> command)
-    {
-        var run = WithoutEnv(command);
-        var name = Path.GetFileName(run[0]).TrimEnd([.. "0123456789."]);
-        var scripts = s_interpreters.Contains(name, StringComparer.Ordinal)
-            ? run.Skip(1).Where(word => word.StartsWith('/') && IsRegularFile(word)) : [];
-        return scripts.Prepend(run[0]).Prepend(command[0]).Distinct();
-    }
+    /// <summary>Like <see cref="Problem"/>, and also returns the owner of that path.</summary>
+    public static (string Problem, uint Owner)? FirstUnsafe(IReadOnlyList<string> command, uint trustedUser = 0) =>
+        CommandFiles.Of(command).Distinct().Select(path => ProblemOf(path, trustedUser))
+            .FirstOrDefault(problem => problem is not null);
+
+    /// <summary>True if only root can modify the file itself, whatever it runs.</summary>
+    public static bool IsProgramSafe(string path) => ProblemOf(path, 0) is null;
 
     /// <summary>Returns the command that env would execute, with its program looked up in the scripts' PATH. Other
     /// commands are returned unchanged.</summary>
@@ -46,17 +40,9 @@ internal static class ScriptSecurity
 
     private static string? Find(string program) => program.Contains('/', StringComparison.Ordinal)
         ? File.Exists(program) ? Path.GetFullPath(program) : null
-        : NotifyEnvironment.Minimal["PATH"].Split(':').Select(directory => $"{directory}/{program}").FirstOrDefault(File.Exists);
+        : CommandFiles.InSearchPath(program);
 
-    // A device such as /dev/null is not a script.
-    private static bool IsRegularFile(string path) => FileStat.Of(path)?.Kind switch
-    {
-        FileKind.File => true,
-        FileKind.Link => File.Exists(path) && !path.StartsWith("/dev/", StringComparison.Ordinal),
-        _ => false,
-    };
-
-    private static string? ProblemOf(string path, uint trustedUser)
+    private static (string, uint)? ProblemOf(string path, uint trustedUser)
     {
         var links = 0;
         var done = "/";
@@ -78,7 +64,7 @@ internal static class ScriptSecurity
 
             if (WriterOf(facts, trustedUser) is { } writer)
             {
-                return $"{next} can be modified by {writer}";
+                return ($"{next} can be modified by {writer}", facts.UserId);
             }
 
             if (facts.Kind != FileKind.Link)
@@ -90,7 +76,7 @@ internal static class ScriptSecurity
             var target = new FileInfo(next).LinkTarget ?? "";
             if (++links > MaxLinks)
             {
-                return $"{path} has too many levels of symbolic links, so its permissions cannot be checked (remove any loop in the links first)";
+                return ($"{path} has too many levels of symbolic links, so its permissions cannot be checked (remove any loop in the links first)", 0);
             }
 
             done = target.StartsWith('/') ? "/" : done;

@@ -9,42 +9,23 @@ namespace Ha.Resources.Readiness;
 /// <remarks>A digest has only 24 bits. That shows a difference, but is too little to identify a password.</remarks>
 internal sealed class FileDigests
 {
-    private const int DigestBytes = 3;
-    private const int MaxKnownFiles = 20_000;
+    /// <summary>Larger files are compared by their size.</summary>
+    public const long MaxFileBytes = 256 << 20;
 
-    // Larger files are compared by their size.
-    private const long MaxFileBytes = 256 << 20;
+    private const int DigestBytes = 3;
+    private const int MaxKnownFiles = 50_000;
 
     private readonly ConcurrentDictionary<string, (string Version, string Digest)> _known = new(StringComparer.Ordinal);
 
     /// <summary>Returns one digest for several files.</summary>
     public string Of(IEnumerable<string> paths) => OfText(string.Join(' ', paths.Select(Of)));
 
+    /// <summary>Returns the digest of a file, or <see cref="ResourceReadiness.Missing"/> if it cannot be read.</summary>
     public string Of(string path)
     {
         try
         {
-            var file = new FileInfo(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path);
-
-            // Pipes and devices have no length, and reading one could block.
-            if (file.Length is 0 or > MaxFileBytes)
-            {
-                return OfText($"{file.Length}");
-            }
-
-            var version = $"{file.FullName} {file.Length} {file.LastWriteTimeUtc.Ticks}";
-            if (_known.TryGetValue(path, out var known) && known.Version == version)
-            {
-                return known.Digest;
-            }
-
-            if (_known.Count >= MaxKnownFiles)
-            {
-                _known.Clear();
-            }
-
-            using var stream = file.OpenRead();
-            return (_known[path] = (version, Convert.ToHexStringLower(SHA256.HashData(stream), 0, DigestBytes))).Digest;
+            return Read(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -52,6 +33,32 @@ internal sealed class FileDigests
         }
     }
 
-    private static string OfText(string text) =>
+    /// <summary>Returns the digest of a file, and throws if it cannot be read.</summary>
+    public string Read(string path)
+    {
+        var file = new FileInfo(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path);
+
+        // Pipes and devices have no length, and reading one could block.
+        if (file.Length is 0 or > MaxFileBytes)
+        {
+            return OfText($"{file.Length}");
+        }
+
+        var version = $"{file.FullName} {file.Length} {file.LastWriteTimeUtc.Ticks}";
+        if (_known.TryGetValue(path, out var known) && known.Version == version)
+        {
+            return known.Digest;
+        }
+
+        if (_known.Count >= MaxKnownFiles)
+        {
+            _known.Clear();
+        }
+
+        using var stream = file.OpenRead();
+        return (_known[path] = (version, Convert.ToHexStringLower(SHA256.HashData(stream), 0, DigestBytes))).Digest;
+    }
+
+    public static string OfText(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, DigestBytes);
 }

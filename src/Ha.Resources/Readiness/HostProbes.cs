@@ -6,6 +6,7 @@ using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Checks;
+using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Readiness;
 
@@ -26,10 +27,14 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
     // The OCF agents that were found a moment ago. Hundreds of resources can share one.
     private readonly ConcurrentDictionary<AgentName, Installed> _installed = new();
 
+    /// <summary>Resolves the references among the arguments of check scripts.</summary>
+    public SecretStore Secrets { get; init; } = SecretStore.OfHost;
+
     /// <inheritdoc/>
     public Task<ProbeResult> Check(string resource, ServiceCheck check, bool isRemote) => Task.Run(() => isRemote
         ? CheckProbe.RunRemote(check)
-        : CheckProbe.Run(check, new(check.Address!, check.Port ?? 0), [new("HA_RESOURCE", resource)], default));
+        : CheckProbe.Run(
+            check, new(check.Address!, check.Port ?? 0), [new("HA_RESOURCE", resource)], Secrets, default));
 
     /// <inheritdoc/>
     public async Task<Observation> Observe(Primitive primitive, Configuration configuration)
@@ -55,12 +60,13 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
         var readiness = found.Readiness;
         if (readiness.State == ReadinessStates.Ready
             && CheckAttributes.Of(configuration).GetValueOrDefault(primitive.Id) is { Command: [var script, ..] } check
-            && IsLocal(script) && ScriptProblems.WhyCannotRun(check.User, check.Command) is { } problem)
+            && IsLocal(script) && await WhyCannotRun(check) is { } problem)
         {
             readiness = readiness with { State = ReadinessStates.Unknown, Reason = $"its check could not run: {problem}" };
         }
 
-        var listed = CheckAttributes.FilesOf(primitive).Where(IsLocal).Select(path => $"{_digests.Of(path)} {SafeText.Of(path)}\n");
+        var listed = CheckAttributes.FilesOf(primitive).Where(IsLocal)
+            .Select(path => ListedFiles.LinesOf(path, _digests));
         return found with
         {
             Readiness = readiness with
@@ -69,6 +75,10 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
             },
         };
     }
+
+    private async Task<string?> WhyCannotRun(ServiceCheck check) =>
+        ScriptProblems.WhyCannotRun(check.User, check.Command)
+        ?? ((await ScriptSecrets.Resolve(check.Command, Secrets, default)).Error is [_, ..] error ? error : null);
 
     // Only an OCF agent knows which programs it needs. A new program changes its directory, and that causes a probe.
     private Observation OfOcf(AgentName agent, Primitive primitive, Configuration configuration)

@@ -26,6 +26,10 @@ public sealed partial class SecretStore(string directory, string? credentialDire
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    /// <summary>The store in the default state directory, for processes that have no node settings.</summary>
+    public static SecretStore OfHost { get; } =
+        new("/var/lib/ha/secrets", Environment.GetEnvironmentVariable("CREDENTIALS_DIRECTORY"));
+
     /// <summary>Completes when a starting daemon has fetched the cluster's secrets from the other nodes. An operation
     /// waits for it briefly, because a probe that lacks a secret would ban the resource from this node.</summary>
     public Task Fetched { get; set; } = Task.CompletedTask;
@@ -52,7 +56,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
             var secret = value;
             if (SecretChecks.IsReference(value) && Find(value, out secret) is { Length: > 0 } error)
             {
-                return $"parameter {name}: {error}";
+                return name == value ? error : $"parameter {name}: {error}";
             }
 
             values.Add(new KeyValuePair<string, string>(name, secret));

@@ -53,7 +53,8 @@ internal sealed class ServicePorts(
         var passes = isRemote ? service.ServesClients : service.AnswersOn(host.Name);
         var isSilent = !passes && service.Has(service.Holder ?? "", ServiceFault.Hang, ServiceFault.Firewall);
         await cluster.Scheduler.Delay(isSilent ? check.Timeout : s_latency, CancellationToken.None);
-        return Has(ServiceFault.BrokenCheck) ? new("no script") { IsNotRun = true } : new(passes ? "" : "no answer");
+        return Has(ServiceFault.BrokenCheck) ? new("no script") { IsNotRun = true }
+            : passes && service.RejectsCheck ? new("status 401") { IsDoubtful = true } : new(passes ? "" : "no answer");
     }
 
     public Task<Observation> Observe(Primitive primitive, Configuration configuration) =>

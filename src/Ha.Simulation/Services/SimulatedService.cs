@@ -30,13 +30,19 @@ public enum ServiceFault
 
 /// <summary>The ground truth about one service with the address <c>vip</c>: whether a client would be served.</summary>
 /// <param name="cluster">The cluster.</param>
-/// <param name="warmUp">The time from a start until the application answers.</param>
+/// <param name="warmUp">The first value of <see cref="WarmUp"/>.</param>
 internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp)
 {
     public const string Address = "vip", Application = "app", BalancerId = "web";
 
     /// <summary>The current faults, each with the time at which it began.</summary>
     public Dictionary<(string Host, ServiceFault Fault), TimeSpan> Faults { get; } = [];
+
+    /// <summary>True if the application works, but answers the check with a status such as 401.</summary>
+    public bool RejectsCheck { get; set; }
+
+    /// <summary>The time from a start until the application answers.</summary>
+    public TimeSpan WarmUp { get; set; } = warmUp;
 
     /// <summary>Every start by the cluster, in order.</summary>
     public List<(string Resource, string Host, TimeSpan At)> Starts { get; } = [];
@@ -52,5 +58,5 @@ internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp
     /// <summary>True if a request from the host itself succeeds.</summary>
     public bool AnswersOn(string host) => !Has(host, ServiceFault.Hang, ServiceFault.Errors, ServiceFault.NoServers)
         && (cluster.World[host].Running.Contains(BalancerId) || (cluster.World[host].Running.Contains(Application)
-            && cluster.Scheduler.Now - Starts.FindLast(one => one.Resource == Application).At >= warmUp));
+            && cluster.Scheduler.Now - Starts.FindLast(one => one.Resource == Application).At >= WarmUp));
 }

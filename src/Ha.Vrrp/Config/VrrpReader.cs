@@ -121,18 +121,18 @@ public static class VrrpReader
     {
         var onFail = scope.Keyword("on-fail", "fault", "nothing");
         var weight = scope.Integer("weight");
-        var (tcp, url) = (scope.Text("tcp") ?? "", scope.Text("http") ?? "");
+        var (tcp, url) = (CheckForms.WithAddress(scope.Text("tcp")) ?? "", CheckForms.WithAddress(scope.Text("http")) ?? "");
         var (target, http) = TargetOf(scope, tcp, url);
         var check = new VrrpCheck
         {
             Id = id,
-            Command = scope.Texts("command"),
+            Command = CheckMistakes.CommandOf(scope),
             User = AccountOf(scope, "user") is { Length: > 0 } own ? own : user,
             Interface = scope.Text("interface") ?? "",
             Process = scope.Text("process") ?? "",
             File = scope.Text("file") ?? "",
             Target = target,
-            Http = http,
+            Http = http is null ? null : http with { Host = CheckForms.HostOf(scope.Text("http")) ?? "" },
             IfMissing = scope.Integer("if-missing"),
             Interval = DurationInRange(scope, "interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
             Timeout = DurationInRange(scope, "timeout", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(1)) ?? TimeSpan.FromSeconds(1),
@@ -153,7 +153,7 @@ public static class VrrpReader
         else if (!check.Command.IsEmpty && !check.Command[0].StartsWith('/'))
         {
             scope.Diagnostics.Error(
-                "HA2011", scope.PlaceOf("command"), $"{scope.Join("command")} starts with '{check.Command[0]}', which is not an absolute path",
+                "HA2011", scope.PlaceOf("command"), $"{scope.Join("command")} starts with '{check.Command[0].Split(' ')[0]}', which is not an absolute path",
                 "use the program's absolute path, and make each argument a separate list item");
         }
 

@@ -8,11 +8,11 @@ namespace Ha.Vrrp.Track;
 /// example because their user does not exist. The problem can then be reported before a script is needed.</summary>
 public static class ScriptChecks
 {
-    /// <summary>Returns one message for each script that would be refused.</summary>
+    /// <summary>Returns one message for each script that would be refused, or would not get root.</summary>
     public static IReadOnlyList<string> Of(ResolvedVrrpConfig config)
     {
         var calls = config.Checks.Where(check => !check.Command.IsEmpty)
-            .Select(check => (Name: $"check '{check.Id}'", User: check.User, Command: check.Command))
+            .Select(check => (Name: $"check '{check.Id}'", User: ScriptAccount.OfTrackScript(check.User, check.Command), Command: check.Command))
             .Concat(config.Balancers.SelectMany(balancer => balancer.Servers.Select(server => server.Check)
                 .Where(check => check is { Command.IsEmpty: false }).Distinct()
                 .Select(check => (Name: $"check of balancer '{balancer.Id}'", User: check!.User, Command: check.Command))))
@@ -26,6 +26,11 @@ public static class ScriptChecks
                let problem = ScriptProblems.Of(call.User, call.Command)
                where problem is not null
                select $"{call.Name}: {problem}",
+            .. from check in config.Checks
+               where !check.Command.IsEmpty
+               let user = ScriptAccount.OfTrackScript(check.User, check.Command)
+               where user != check.User
+               select $"check '{check.Id}': the script runs as {user} instead of root, because {ScriptSecurity.Problem(check.Command)}; set 'user' in the check",
         ];
     }
 

@@ -162,7 +162,8 @@ public sealed class TrackWatch : IAsyncDisposable
             var result = check.Target is { } target
                 ? await NetworkProbe.Run(target, check.Http, check.Timeout, _end.Token)
                 : await ScriptProbe.Run(
-                    check.Command, check.User, NotifyEnvironment.Minimal, check.Timeout, _end.Token);
+                    check.Command, ScriptAccount.OfTrackScript(check.User, check.Command), NotifyEnvironment.Minimal,
+                    check.Timeout, _end.Token);
             if (!_end.IsCancellationRequested)
             {
                 RecordResult(index, result.IsGood, 0, result.Failure);

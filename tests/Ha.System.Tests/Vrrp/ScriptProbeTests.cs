@@ -1,4 +1,5 @@
 using Ha.Resources.Checks;
+using Ha.Resources.Secrets;
 using Ha.Vrrp.Track;
 
 namespace Ha.Tests.Vrrp;
@@ -40,8 +41,33 @@ public sealed class ScriptProbeTests : IDisposable
         Assert.Equal(new ProbeResult("the script exited with status 3"), await Run(["/bin/sh", Script, other]));
     }
 
-    private static Task<ProbeResult> Run(string[] command) =>
-        ScriptProbe.Run(command, "nobody", NotifyEnvironment.Minimal, Eventually.Limit, CancellationToken.None);
+    [Fact]
+    public async Task A_script_gets_the_value_of_a_secret_and_does_not_run_without_it()
+    {
+        var secrets = new SecretStore($"{_directory}/secrets", null);
+        Task<ProbeResult> Compare() => ScriptProbe.Run(
+            ["/usr/bin/test", "--pass=secret://db", "=", "--pass=a $1 b"], "nobody", NotifyEnvironment.Minimal,
+            Eventually.Limit, CancellationToken.None, secrets);
+        var missing = await Compare();
+        Assert.True(missing.IsNotRun);
+        Assert.StartsWith("the secret referenced as secret://db is not set", missing.Failure, StringComparison.Ordinal);
+        Assert.Equal("", secrets.Save("db", "a $1 b"));
+        Assert.Equal(ProbeResult.Passed, await Compare());
+    }
+
+    [Fact]
+    public async Task A_wrapped_script_of_another_user_is_refused_or_for_a_router_runs_without_root()
+    {
+        Write(Script, "#!/bin/sh\ntest $(id -un) = nobody\n", "757");
+        SetMode(_directory, "755");
+        string[] command = ["/usr/bin/timeout", "60", Script];
+        Assert.True((await Run(command, "root")).IsNotRun);
+        Assert.Equal(ProbeResult.Passed, await Run(command, ScriptAccount.OfTrackScript("root", command)));
+        Assert.Equal("root", ScriptAccount.OfTrackScript("root", ["/usr/bin/timeout", "60", "true"]));
+    }
+
+    private static Task<ProbeResult> Run(string[] command, string user = "nobody") =>
+        ScriptProbe.Run(command, user, NotifyEnvironment.Minimal, Eventually.Limit, CancellationToken.None);
 
     private static void Write(string path, string text, string mode)
     {

@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.Api.Records;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Health;
@@ -12,6 +13,17 @@ public sealed class FeatureLevelTests
 
     public FeatureLevelTests() =>
         _world.Do("transient n1 #ha-feature-level 3; transient n2 #ha-feature-level 3; transient n3 #ha-completes-restarts true");
+
+    [Theory, InlineData("1.0.0", true), InlineData("1.0.1", false)]
+    public void A_secret_in_a_check_waits_until_all_nodes_run_one_version(string version, bool isRefused)
+    {
+        _world.Do($"transient n1 #ha-version 1.0.1; transient n2 #ha-version 1.0.1; transient n3 #ha-version {version}; transient n3 #ha-feature-level 3");
+        var next = ClusterFileReader.ReadText("resources.a { agent = \"systemd:a\", check.command = [/a, \"secret://a\"] }")
+            .Configuration!;
+        var refusal = FeatureLevels.Refusal(
+            new CibChange.SetConfiguration(next, "", null, ""), _world.Cib, _world.Cib with { Configuration = next });
+        Assert.Equal(isRefused, refusal is not null);
+    }
 
     [Fact]
     public void An_old_member_holds_the_level_back_even_while_it_is_offline()

@@ -11,6 +11,7 @@ using Ha.Api.Replies;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
+using Ha.InformationBase.Checks;
 
 namespace Ha.Cli.Commands.Queries;
 
@@ -190,7 +191,7 @@ internal static partial class ReportCommand
             parts.Add(name, part = new StringBuilder());
         }
 
-        foreach (var line in text.Split('\n').Select(line => WithoutWebhooks(name, line)))
+        foreach (var line in text.Split('\n').Select(line => WithoutWebhooks(name, CommandSecrets.MaskedLine(line))))
         {
             part.Append(SecretNames.AreSetIn(line) ? RedactedLine : EmbeddedSecrets.Hidden(line)).Append('\n');
         }

@@ -103,6 +103,8 @@ internal static class RecipeFile
 
             # A start ends when the check passes. After three failures in a row, the service is restarted.
             {{Check(id, request, draft)}}
+            # Or use a script, with an account that has no privileges:
+            # check { command = [/usr/local/bin/check-service], user = nobody }
           }
         """;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Ha.InformationBase.Model;
+using Ha.Resources.Secrets;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
@@ -37,6 +38,9 @@ public sealed record AgentContext
 
     /// <summary>Access to the cluster state for VRRP virtual routers.</summary>
     public required IRouterFacts Routers { get; init; }
+
+    /// <summary>This node's secrets, for references inside a parameter's value.</summary>
+    public SecretStore Secrets { get; init; } = SecretStore.OfHost;
 
     /// <summary>The directory for sockets and other files that need not survive a reboot.</summary>
     public required string RunDirectory { get; init; }

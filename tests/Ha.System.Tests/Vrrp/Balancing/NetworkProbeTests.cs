@@ -60,6 +60,21 @@ public sealed class NetworkProbeTests
     public async Task A_silent_server_fails_at_the_timeout() => Assert.Contains(
         "200ms", await Probe(false, TimeSpan.FromMilliseconds(200), stream => stream.CopyToAsync(Stream.Null)), StringComparison.Ordinal);
 
+    [Theory, InlineData(302, true, false), InlineData(401, false, true), InlineData(500, false, false)]
+    public async Task A_resource_may_redirect_and_a_client_error_is_doubtful(int status, bool isGood, bool isDoubtful)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var http = new HttpProbe("/", "", false, HttpProbe.SuccessfulOrRedirected) { DoubtsClientErrors = true };
+        var probing = NetworkProbe.Run(
+            (IPEndPoint)listener.LocalEndpoint, http, Eventually.Limit, CancellationToken.None);
+        using var server = await listener.AcceptSocketAsync();
+        await server.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status} X\r\n\r\n"));
+        server.Shutdown(SocketShutdown.Send);
+        var result = await probing;
+        Assert.Equal((isGood, isDoubtful), (result.IsGood, result.IsDoubtful));
+    }
+
     private static async Task<string> Probe(
         bool isTls, TimeSpan timeout, Func<Stream, Task> serve, TlsCipherSuite? suite = null)
     {

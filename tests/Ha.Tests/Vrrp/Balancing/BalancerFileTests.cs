@@ -152,7 +152,8 @@ public sealed class BalancerFileTests
     [InlineData("tcp = \"[::1]:3306\"", "[::1]:3306", null)]
     [InlineData("http = \"https://127.0.0.1/a?b\"", "127.0.0.1:443", "/a?b")]
     [InlineData("http = \"http://[::1]:81\"", "[::1]:81", "/")]
-    [InlineData("http = \"http://localhost/\"", null, null)]
+    [InlineData("http = \"http://localhost/\"", "127.0.0.1:80", "/")]
+    [InlineData("http = \"http://shop.example/\"", null, null)]
     [InlineData("tcp = 127.0.0.1", null, null)]
     public void A_router_can_track_a_port_or_a_URL(string key, string? target, string? path)
     {
