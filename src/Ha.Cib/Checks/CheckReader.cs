@@ -115,7 +115,10 @@ internal static class CheckReader
         }
         else if (!command.IsEmpty && (!command[0].StartsWith('/') || command.Any(word => word.Contains('\0'))))
         {
-            ReportInvalid(scope, "command", command[0].Split(' ')[0], "use the program's absolute path, and make each argument a separate list item");
+            scope.Diagnostics.PrivateError(
+                "HA2011", scope.PlaceOf("command"),
+                $"{scope.Join("command")} has the invalid value '{NameChecks.ForDisplay(command[0].Split(' ')[0])}'",
+                "use the program's absolute path, and make each argument a separate list item");
         }
 
         // A URL without a port leaves the choice to the key.

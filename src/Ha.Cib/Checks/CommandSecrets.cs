@@ -43,6 +43,7 @@ public static partial class CommandSecrets
         HoconObject body => HoconWriter.Object(body.Fields.Select(one => (one.Name, Masked(one.Name, one.Value)))),
         HoconArray list when name == Key => HoconWriter.List(MaskedWords(WordsOf(list)).Select(HoconWriter.Text)),
         HoconScalar { IsNull: false } line when name == Key => HoconWriter.Text(MaskedProgram(line.Text)),
+        HoconScalar { IsNull: false } stored when name is "check" or "servers" => HoconWriter.Text(Masked(stored.Text)),
         _ => value,
     };
 
@@ -64,8 +65,12 @@ public static partial class CommandSecrets
         text is ['{', ..] && text.Contains(Key, StringComparison.Ordinal)
             ? HoconDocument.ParseText(text).Root as HoconObject : null;
 
-    private static IEnumerable<string> CommandsIn(string name, HoconValue? value) => value is HoconObject body
-        ? body.Fields.SelectMany(field => CommandsIn(field.Name, field.Value)) : name == Key ? WordsOf(value) : [];
+    private static IEnumerable<string> CommandsIn(string name, HoconValue? value) => value switch
+    {
+        HoconObject body => body.Fields.SelectMany(field => CommandsIn(field.Name, field.Value)),
+        HoconScalar stored when name is "check" or "servers" => CommandsIn("", Parse(stored.Text)),
+        _ => name == Key ? WordsOf(value) : [],
+    };
 
     private static IEnumerable<string> MaskedWords(List<string> words) => words.Take(1).Select(MaskedProgram)
         .Concat(words.Zip(words.Skip(1), (before, word) => word switch
