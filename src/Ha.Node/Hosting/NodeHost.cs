@@ -160,6 +160,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             RingAddresses = () => _link.RingAddresses,
             IsUnplugged = IsUnplugged,
             Routers = _routerFacts,
+            Secrets = secrets,
             RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",
         };
         _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, context);
@@ -309,7 +310,10 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Watchdog = _watchdog,
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices, _settings.Name, CancellationToken.None)),
             Disk = new StateDisk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
-            Probes = new HostProbes(_systemd, _builtIn, _settings.OcfRoot, _settings.InitDirectory),
+            Probes = new HostProbes(_systemd, _builtIn, _settings.OcfRoot, _settings.InitDirectory)
+            {
+                Secrets = OpenSecrets(),
+            },
             MayBatchProbes = FeatureLevels.MayBatchProbes,
             InheritsResources = started.MayRunAny,
             Started = _definitions,
