@@ -245,7 +245,7 @@ def move(scene: Scene, hosts: list[str], _: int) -> None:
 def drain(scene: Scene, hosts: list[str], seconds: int) -> None:
     """The administrator drains the host, and undrains it when all faults have ended."""
     scene.undo.append(scene.commands.undrain.format(host=hosts[0]))
-    scene.administer(scene.commands.drain.format(host=hosts[0]))
+    scene.run(hosts[0], scene.commands.drain.format(host=hosts[0]))
     scene.sleep(seconds)
 
 

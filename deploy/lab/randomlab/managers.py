@@ -14,7 +14,7 @@ from randomlab.services import PASSWORD, Service
 
 @dataclass(frozen=True)
 class Commands:
-    """Shell commands, in which {host} is the host of the step."""
+    """Shell commands, in which {host} is the host of the step. One that is undone later waits for its effect."""
 
     daemon_pid: str
     restart_daemon: str
@@ -74,7 +74,7 @@ class Ha(Manager):
             restart_daemon="systemctl restart ha",
             move=f"ha move {'db-clone' if service.is_database else 'service'} {flags}",
             unmove="true",
-            drain=f"ha node drain {{host}} {flags}",
+            drain="ha node drain {host} --yes --wait=50s",
             undrain=f"ha node undrain {{host}} {flags}",
             restart=f"ha db restart db {flags}" if service.is_database else "ha restart service --yes",
             apply='ha config show > next.conf && echo "resources.vip.description = n$RANDOM" >> next.conf'
@@ -159,9 +159,9 @@ class Pacemaker(Manager):
         return Commands(
             daemon_pid="pidof pacemaker-controld",
             restart_daemon="systemctl restart --no-block pacemaker",
-            move="crm_resource --move -r service",
+            move="crm_resource --move -r service && crm_resource --wait",
             unmove="crm_resource --clear -r service",
-            drain="crm_standby -N {host} -v on",
+            drain="crm_standby -N {host} -v on && crm_resource --wait",
             undrain="crm_standby -N {host} -v off",
             restart="crm_resource --restart -r service",
             apply="crm_resource -r vip --meta -p note -v n$RANDOM",
