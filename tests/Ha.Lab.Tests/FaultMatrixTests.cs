@@ -13,7 +13,7 @@ public abstract class FaultMatrixTests(Engine engine)
     ];
 
     // Drain, move and service-killed depend on neither the token nor the power switch, so they run once for each
-    // size. JudgedFaultTests has them on three hosts.
+    // size. JudgedFaultTests and RandomFaultTests have them on three hosts.
     [Theory]
     [InlineData(2, 3000, 0, true)]
     [InlineData(2, 3000, 20, false)]
