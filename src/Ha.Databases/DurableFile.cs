@@ -36,7 +36,24 @@ internal static class DurableFile
     }
 
     /// <summary>Makes the creation, renaming and removal of a directory's entries durable.</summary>
-    public static void SyncDirectory(string path)
+    public static void SyncDirectory(string path) => Sync(path);
+
+    /// <summary>Makes a directory durable with everything in it. Follows no symbolic link.</summary>
+    public static void SyncTree(string path)
+    {
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+            IgnoreInaccessible = false,
+        };
+        foreach (var entry in Directory.EnumerateFileSystemEntries(path, "*", options).Append(path))
+        {
+            Sync(entry);
+        }
+    }
+
+    private static void Sync(string path)
     {
         var descriptor = Libc.open(path, ReadOnlyCloseOnExec);
         var error = descriptor < 0 || Libc.fsync(descriptor) != 0 ? Marshal.GetLastPInvokeError() : 0;

@@ -162,6 +162,8 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
         Forget();
         if (marker is not null)
         {
+            // mbstream does not sync what it unpacks, so a power failure would leave a complete copy with empty files.
+            DurableFile.SyncTree(PathOf(StagingName));
             WriteTo(Path.Combine(PathOf(StagingName), MarkerFile), marker.Text);
             Directory.Move(PathOf(StagingName), PathOf(Complete));
         }
