@@ -252,6 +252,9 @@ def drain(scene: Scene, hosts: list[str], seconds: int) -> None:
 @fault(2, Target.ACTIVE, Harm.SERVICE)
 def restart(scene: Scene, hosts: list[str], _: int) -> None:
     """The administrator restarts the service, or all servers of a database in turn."""
+    # A failover ends a rolling restart with a warning (docs/databases.md). Without another step, it must succeed.
+    if scene.has_several_steps:
+        scene.undo.append(scene.commands.end_restart)
     scene.run(hosts[0], scene.commands.restart)
 
 

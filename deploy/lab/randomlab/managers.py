@@ -23,6 +23,8 @@ class Commands:
     drain: str
     undrain: str
     restart: str
+    # Fails while the restart goes on. Clears the warning about one that was interrupted.
+    end_restart: str
     apply: str
     cleanup: str
     report: str
@@ -51,6 +53,10 @@ class Manager(ABC):
         """Returns whether the cluster has nothing left to do."""
 
 
+END_RESTART = """list=$(ha procedures list --json) && [[ $list != *'"running"'* ]] &&
+  { [[ $list != *'"failed"'* ]] || ha procedures cancel db-restart/db; }"""
+
+
 class Ha(Manager):
     notices_hangs = True
 
@@ -77,6 +83,7 @@ class Ha(Manager):
             drain="ha node drain {host} --yes --wait=50s",
             undrain=f"ha node undrain {{host}} {flags}",
             restart=f"ha db restart db {flags}" if service.is_database else "ha restart service --yes",
+            end_restart=END_RESTART if service.is_database else "true",
             apply='ha config show > next.conf && echo "resources.vip.description = n$RANDOM" >> next.conf'
             f" && ha apply next.conf {flags}",
             cleanup=f"ha cleanup {flags}",
@@ -164,6 +171,7 @@ class Pacemaker(Manager):
             drain="crm_standby -N {host} -v on && crm_resource --wait",
             undrain="crm_standby -N {host} -v off",
             restart="crm_resource --restart -r service",
+            end_restart="true",
             apply="crm_resource -r vip --meta -p note -v n$RANDOM",
             cleanup="crm_resource --cleanup",
             report="crm_mon -1rf",

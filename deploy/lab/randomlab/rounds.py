@@ -32,6 +32,7 @@ class Round:
 
     def play(self, steps: list[Step]) -> History:
         self.history.server_before = self._server()
+        self.scene.has_several_steps = len(steps) > 1
         self._inject_all(steps)
         self._recover_without_dead_hosts()
         self._recover()
@@ -115,7 +116,8 @@ class Round:
 
     def _states(self) -> str:
         states = ((host, self.stage.manager.state(self.stage, host)) for host in self.stage.hosts)
-        return ", ".join(f"{host} {f'is {state}' if state else 'does not answer'}" for host, state in states)
+        texts = [f"{host} is {state}" if state else f"{host} does not answer" for host, state in states]
+        return ", ".join(texts + [f"'{command}' fails" for command in self.scene.undo])
 
     def _stays(self, condition: Callable[[], bool], seconds: float, then: Callable[[], bool] = lambda: True) -> bool:
         """Waits until the condition has held for so long with every request served, and `then` has succeeded."""

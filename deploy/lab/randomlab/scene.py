@@ -12,6 +12,7 @@ from randomlab.stage import Stage
 class Scene:
     stage: Stage
     history: History
+    has_several_steps: bool = False
     # Commands that end a fault, such as a drain. They are repeated after the last step until they succeed.
     undo: list[str] = field(default_factory=list)
     is_aborted: threading.Event = field(default_factory=threading.Event)
