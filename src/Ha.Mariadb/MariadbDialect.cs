@@ -63,10 +63,11 @@ internal sealed class MariadbDialect : ServerDialect
         columns);
 
     // With master_ssl and no certificate authority, the replica uses TLS if the primary offers it.
+    // CHANGE MASTER discards the relay log anyway, but fails without the reset if a power failure has damaged it.
     public override string ChangeSourceSql(MariadbSettings settings, string address, MariadbStatus status) =>
         (GtidText.MergeAll(status.Applied, status.Logged) is var position && position != GtidText.MergeAll(status.Applied, "")
             ? $"set global gtid_slave_pos = {Quoted(position)}; " : "")
-        + $"change master to master_host = {Quoted(address)}, master_port = {settings.Port}, "
+        + $"reset slave; change master to master_host = {Quoted(address)}, master_port = {settings.Port}, "
         + $"master_user = {Quoted(settings.ReplicationUser)}, master_password = {Quoted(settings.ReplicationPassword ?? "")}, "
         + $"master_ssl = 1, master_ssl_ca = {Quoted(settings.TlsAuthority ?? "")}, "
         + $"master_ssl_verify_server_cert = {(settings.TlsAuthority is null ? 0 : 1)}, "

@@ -23,9 +23,10 @@ public sealed class RandomFaultTests
     public void Postgres_with_a_witness_survives_random_faults() =>
         Survive("pg-witness", seed: 56, rounds: 5, DeadPrimary);
 
+    // The first round begins before the kernel has written the replicas' new copies back by itself.
     [Fact]
     public void Mariadb_survives_random_faults() =>
-        Survive("mariadb", seed: 48, rounds: 5, DeadPrimary);
+        Survive("mariadb", seed: 48, rounds: 5, "0:blackout:abc:2", DeadPrimary);
 
     [Fact]
     public void Redis_survives_random_faults() => Survive("redis", seed: 81, rounds: 5);
