@@ -16,20 +16,31 @@ public sealed class StoredNameTests
     private static readonly string[] s_jsonAssemblies = ["Ha.Api", "Ha.Cli", "Ha.History", "Ha.Vrrp", "ha"];
 
     [Fact]
-    public void Every_name_that_adef640_wrote_to_the_log_still_exists() => AssertContainsAll("cib-names.txt", CibNames());
+    public void Every_name_that_adef640_wrote_to_the_log_still_exists() =>
+        AssertContainsAll("adef640/cib-names.txt", CibNames());
 
     [Fact]
-    public void Every_JSON_field_of_adef640_still_exists() => AssertContainsAll("json-fields.txt", JsonFields());
+    public void Every_JSON_field_of_adef640_still_exists() => AssertContainsAll("adef640/json-fields.txt", JsonFields());
+
+    // 1.0 rejects a field or type that it does not know, so this build may not have more either.
+    [Fact]
+    public void The_log_has_exactly_the_names_of_33feb6f() =>
+        Assert.Equal(Recorded("33feb6f/cib-names.txt"), CibNames().Distinct().Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void Every_JSON_field_of_33feb6f_still_exists() => AssertContainsAll("33feb6f/json-fields.txt", JsonFields());
 
     [Fact]
     public void The_attributes_through_which_nodes_coordinate_keep_their_names() => Assert.Equal(
         ["#alerts-told", "#ha-watchdog", "later#"],
         (string[])[CibChange.AlertCursorAttribute, WatchdogPromise.Attribute, DampenedValues.Prefix]);
 
+    private static string[] Recorded(string file) =>
+        File.ReadAllLines(Path.Combine(SourceTree.Root, "tests/Ha.Tests/Released", file));
+
     private static void AssertContainsAll(string file, IEnumerable<string> present)
     {
-        var path = Path.Combine(SourceTree.Root, "tests/Ha.Tests/Released/adef640", file);
-        var released = File.ReadAllLines(path);
+        var released = Recorded(file);
         Assert.NotEmpty(released);
         Assert.Empty(released.Except(present, StringComparer.Ordinal));
     }
