@@ -6,8 +6,8 @@ using Ha.InformationBase.Model;
 namespace Ha.InformationBase.Checks;
 
 /// <summary>Finds the secrets among the arguments of a check's command, and masks them.</summary>
-/// <remarks>A reference is a whole argument, or its end, as in --password=secret://NAME. A file:// reference must be
-/// the whole argument.</remarks>
+/// <remarks>A reference is a whole argument, or its end, as in --password=secret://NAME. A file:// URL is no reference
+/// here, because programs such as curl take one as it is.</remarks>
 public static partial class CommandSecrets
 {
     private const string Key = "command";
@@ -90,7 +90,7 @@ public static partial class CommandSecrets
                 && value is not ("" or ['-', '-', ..])
                 && !(value[0] == '/' && !option.Contains("pass", StringComparison.OrdinalIgnoreCase)));
 
-    [GeneratedRegex(@"^file:///.+\z|(secret|cred)://[\w.-]+\z")]
+    [GeneratedRegex(@"(secret|cred)://[\w.-]+\z")]
     private static partial Regex Reference();
 
     [GeneratedRegex("(secret|cred)://")]
