@@ -17,9 +17,16 @@ internal static class SupportChecks
 
     private static readonly string[] s_options =
     [
-        "fencing-reaction",
+        "fencing-reaction", "enable-startup-probes",
         "load-threshold", "cluster-delay",
         "transition-delay", "shutdown-escalation", "fence-remote-without-quorum",
+    ];
+
+    // These have no effect either, but cause no warning. Most of them only tune Pacemaker's own daemons.
+    private static readonly string[] s_acceptedOptions =
+    [
+        "election-timeout", "join-integration-timeout", "join-finalization-timeout", "pe-error-series-max",
+        "pe-warn-series-max", "pe-input-series-max", "cluster-ipc-limit", "enable-acl", "have-watchdog",
     ];
 
     // Remote and guest nodes would need a remote executor, which is not implemented.
@@ -32,7 +39,7 @@ internal static class SupportChecks
     /// <summary>False for a cluster option that is stored but has no effect.</summary>
     public static bool IsSupported(PropertyDefinition option) =>
         !s_options.Contains(option.Name, StringComparer.Ordinal)
-        && !option.Meaning.StartsWith("Read for compatibility", StringComparison.Ordinal);
+        && !s_acceptedOptions.Contains(option.Name, StringComparer.Ordinal);
 
     /// <summary>True for the agent that connects to a remote node (Pacemaker Remote).</summary>
     public static bool IsRemoteConnection(AgentName? agent) =>
@@ -79,8 +86,7 @@ internal static class SupportChecks
                 $"'{location.Id}': unless the constraint's score is negative, its setting resource-discovery = never", diagnostics);
         }
 
-        CheckNames(
-            configuration.Properties, [.. s_options, "enable-startup-probes"], PropertyCatalog.Cluster, "the option ", diagnostics);
+        CheckNames(configuration.Properties, s_options, PropertyCatalog.Cluster, "the option ", diagnostics);
         CheckNames(
             configuration.ResourceDefaults, s_metaAttributes, PropertyCatalog.Meta, "the rsc-defaults setting ", diagnostics);
         foreach (var resource in configuration.Resources.SelectMany(ResourceTree.Of))

@@ -149,7 +149,7 @@ public abstract class SurfaceTests(string release)
         var agents = BuiltInAgents.Catalog;
         SchemaSection[] sections =
         [
-            new("cluster.properties", "", [.. PropertyCatalog.Cluster.Where(SupportChecks.IsSupported)]),
+            new("cluster.properties", "", PropertyCatalog.Cluster),
             new("quorum", "", PropertyCatalog.Quorum),
             new("totem", "", PropertyCatalog.Totem),
             new("rsc-defaults", "", PropertyCatalog.Meta),
