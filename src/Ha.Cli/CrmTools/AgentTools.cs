@@ -155,6 +155,7 @@ internal static class AgentTools
                 InputTexts = given,
                 IsFromDrbd = IsFromDrbd,
             };
+            context = state.Active || context.Resource is not null || IsFromDrbd ? context : context.WithoutEpoch();
             var step = Decide(name, options, context) switch
             {
                 ToolOutcome.Fencing fencing =>

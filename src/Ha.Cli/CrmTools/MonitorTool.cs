@@ -93,7 +93,7 @@ internal static class MonitorTool
     private static ToolOutcome.Print OneLine(MonitorStatus status, ToolContext context)
     {
         var problems = status.UnavailableNodes.Select(node => $"offline node: {node}")
-            .Concat(context.HasQuorum ? [] : ["No DC"]).ToList();
+            .Concat(context.HasQuorum && context.Cib.FindCoordinator() is not null ? [] : ["No DC"]).ToList();
         string Count(string name) => status.ToXml().Elements(name).Attributes("number").First().Value;
         return problems.Count > 0 ? new($"CLUSTER WARN: {string.Join(", ", problems)}") { Code = ExitCode.Failed }
             : new($"CLUSTER OK: {Count("nodes_configured")} nodes online, {Count("resources_configured")} resource instances configured");

@@ -98,6 +98,21 @@ internal sealed record ToolContext(Cib Cib, string Node, bool HasQuorum, string?
     /// <summary>The contents of the input files, such as --xml-file or --xml-pipe; null if there are none.</summary>
     public ValueList<string>? InputTexts { get; init; }
 
+    /// <summary>Returns the context for a node without an epoch, where no coordinator manages the resources. As in
+    /// Pacemaker, a partition without quorum may still name its DC, but never one that is unreachable. With quorum, a
+    /// DC would tell monitoring that all is well.</summary>
+    public ToolContext WithoutEpoch()
+    {
+        var keepsCoordinator =
+            !HasQuorum && Cib.FindCoordinator() is { } last && Reachable?.Contains(last.Name) is true;
+        var status = Cib.Status with
+        {
+            HasQuorum = HasQuorum,
+            CoordinatorId = keepsCoordinator ? Cib.Status.CoordinatorId : null,
+        };
+        return this with { Cib = Cib with { Status = status } };
+    }
+
     /// <summary>Returns the context for a node without an epoch. Its CIB still shows what ran before the host booted,
     /// and what the node has stopped or found failed since.</summary>
     public ToolContext WithoutOutdatedHistory(LocalFacts local)

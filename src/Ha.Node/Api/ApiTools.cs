@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Records;
+using Ha.Api.Views;
 using Ha.Cli.CrmTools;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
@@ -71,7 +72,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 Now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
             };
             var isOutdated = !view.IsActive && resource is "" or PackageCaller;
-            var step = decide(isOutdated ? toolContext.WithoutOutdatedHistory(node.Local) : toolContext);
+            var step = decide(isOutdated ? AsStatusShows(toolContext, view) : toolContext);
             if (step is ToolOutcome.Dampen dampen)
             {
                 step = await Dampen(context, dampen);
@@ -94,6 +95,19 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 return end;
             }
         }
+    }
+
+    // Administrators and monitoring see what 'ha status' shows. Agents and DRBD's handlers keep the committed state,
+    // because they must not react to the short gap between two epochs.
+    private ToolContext AsStatusShows(ToolContext context, ReplicaView view)
+    {
+        var status = context.Cib.Status with { Fencing = [.. HealthRules.FencingOf(view)] };
+        var shown = context with
+        {
+            Cib = context.Cib with { Status = status },
+            HasQuorum = HealthRules.IsQuorate(view, node.Local),
+        };
+        return shown.WithoutEpoch().WithoutOutdatedHistory(node.Local);
     }
 
     // Returns the first change that fails, or else the last one.

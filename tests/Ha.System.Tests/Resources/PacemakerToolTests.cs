@@ -170,6 +170,21 @@ public sealed class PacemakerToolTests
         Assert.Matches("(?s)WITHOUT quorum.*n2: UNCLEAN", Output("crm_mon -1"));
     }
 
+    [Theory]
+    [InlineData("n1", true, "Current DC: NONE")]
+    [InlineData("n2", true, "Current DC: NONE")]
+    [InlineData("n2", false, "Current DC: NONE")]
+    [InlineData("n1", false, "Current DC: n1 .*partition WITHOUT quorum")]
+    public void Without_an_epoch_no_tool_shows_a_DC_with_quorum(string coordinator, bool hasQuorum, string expected)
+    {
+        var cib = _context.Cib with { Status = _context.Cib.Status with { CoordinatorId = coordinator } };
+        _context = (_context with { Cib = cib, HasQuorum = hasQuorum, Reachable = ["n1"] }).WithoutEpoch();
+        Assert.Matches(expected, Output("crm_mon -1"));
+        Assert.DoesNotContain("with_quorum=\"true\"", Output("crm_mon --output-as=xml"), StringComparison.Ordinal);
+        Assert.Contains("No DC", Output("crm_mon -s"), StringComparison.Ordinal);
+        Assert.NotEqual("2", Query().Root!.Attribute("dc-uuid")?.Value);
+    }
+
     [Fact, Requires(Need.Cibadmin), Trait("Tier", "full/integration")]
     public void Pacemaker_accepts_the_CIB()
     {
