@@ -1,6 +1,7 @@
 using System.Text;
 using Ha.InformationBase.ConfigFile.Tables;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.InformationBase.Xml;
 
@@ -35,20 +36,16 @@ public static class CibXmlWriter
     /// <summary>Returns a name as a valid XML ID.</summary>
     public static string IdOf(string name) => CibOutput.Cleaned(name);
 
+    /// <summary>Returns the root element's attributes for a CIB that was not read from XML.</summary>
+    internal static ValueMap<string> VersionOf(Cib cib) => ValueMap<string>.Of(
+    [
+        new(AdminEpoch.Attribute, $"{AdminEpoch.Of(cib.Configuration) ?? 0}"), new("epoch", $"{Math.Max(1, cib.Revision)}"),
+        new("num_updates", "0"), new("crm_feature_set", FeatureSet), new("validate-with", Schema),
+    ]);
+
     private static ValueMap<string> RootOf(Cib cib, bool isOld)
     {
-        var attributes = cib.ImportedAttributes;
-        foreach (var (name, value) in (ReadOnlySpan<(string, string)>)
-            [
-                ("admin_epoch", "0"), ("epoch", $"{Math.Max(1, cib.Revision)}"), ("num_updates", "0"), ("crm_feature_set", FeatureSet),
-                ("validate-with", Schema),
-            ])
-        {
-            attributes = cib.ImportedAttributes.IsEmpty && !attributes.ContainsKey(name)
-                ? attributes.SetItem(name, value)
-                : attributes;
-        }
-
+        var attributes = cib.ImportedAttributes.IsEmpty ? VersionOf(cib) : cib.ImportedAttributes;
         attributes = isOld
             ? attributes.SetItem("crm_feature_set", EmulatedPacemaker.FeatureSet).SetItem("validate-with", Schema21)
             : attributes;

@@ -1,6 +1,7 @@
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.InformationBase.Xml;
 
@@ -29,8 +30,12 @@ public static class PacemakerView
             CoordinatorId = cib.FindCoordinator()?.Id ?? cib.Status.CoordinatorId,
             Nodes = [.. cib.Status.Nodes.Select(state => WithConfiguredId(state, configuration))],
         };
+
+        // Most callers remove the records before they print the view.
+        var root = cib.ImportedAttributes.IsEmpty && AdminEpoch.Of(cib.Configuration) is not null
+            ? CibXmlWriter.VersionOf(cib) : cib.ImportedAttributes;
         return WithAgents(
-            cib with { Configuration = configuration, Status = status },
+            cib with { Configuration = configuration, Status = status, ImportedAttributes = root },
             agent => agent.Class == "ha" ? new AgentName("ocf", BuiltInProvider, agent.Type) : agent);
     }
 

@@ -10,6 +10,7 @@ using Ha.Cli.Commands.Config;
 using Ha.Cli.CrmTools;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml.Import;
 using Ha.Node.Commands;
 using Ha.Node.Settings;
@@ -109,8 +110,10 @@ internal sealed class OwnManager(
     // The freeze and the state precede the resources, because agents read the state in their probes.
     public async Task Load(Snapshot snapshot)
     {
-        var (import, cib) = (TakeoverImport.Of(PacemakerTools.Parse(snapshot.Cib)), await ReadWhenIdle());
-        foreach (var change in import.State.Where(change => IsMissing(cib, change)))
+        var former = PacemakerTools.Parse(snapshot.Cib);
+        var (import, cib) = (TakeoverImport.Of(former), await ReadWhenIdle());
+        var state = import.State.Append(AdminEpoch.After(former, Reason));
+        foreach (var change in state.Where(change => IsMissing(cib, change)))
         {
             await Commit(change);
         }

@@ -1,8 +1,10 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
+using Ha.Api;
 using Ha.Api.Records;
 using Ha.Cli.CrmTools;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Resources.Secrets;
 
@@ -15,6 +17,7 @@ internal static class ReturnCib
     {
         var configuration = cib.Configuration with
         {
+            Resources = MemberRoles.WithoutMarks(cib.Configuration.Resources),
             Nodes = [.. cib.Configuration.Nodes.Select(node =>
                 corosync.Nodes.FirstOrDefault(one => one.Name == node.Name) is { } known ? node with { Id = $"{known.NodeId}" } : node)],
             Alerts = [.. cib.Configuration.Alerts.Where(alert => !IsBuiltIn(alert))],
@@ -30,15 +33,19 @@ internal static class ReturnCib
             value.Value = error.Length == 0 ? resolved["value"] : throw new IOException($"Pacemaker needs the secrets as text, but {error}");
         }
 
+        // Pacemaker's version must exceed that of every file that was saved under either manager.
+        var adminEpoch = CibEdit.VersionOf(root).Admin;
+
         // The former CIB tells which schema the installed Pacemaker knows. The import has turned its ACLs into roles.
         if (PacemakerTools.LastCibFile is { } path && CibEdit.TryRead(File.ReadAllText(path), out var old, out _))
         {
-            root.SetAttributeValue("admin_epoch", CibEdit.VersionOf(old!).Admin + 1);
+            adminEpoch = Math.Max(adminEpoch, CibEdit.VersionOf(old!).Admin);
             old!.Attributes().Where(one => one.Name.LocalName is "validate-with" or "crm_feature_set").ToList()
                 .ForEach(one => root.SetAttributeValue(one.Name, one.Value));
             root.Element("configuration")!.Add(old.Elements("configuration").Elements("acls"));
         }
 
+        root.SetAttributeValue(AdminEpoch.Attribute, adminEpoch + 1);
         return root.ToString();
     }
 
