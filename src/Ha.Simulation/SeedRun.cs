@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
@@ -25,6 +26,9 @@ public sealed class SeedRun : IDisposable
 
     private static readonly TimeSpan s_boot = TimeSpan.FromSeconds(40);
     private static readonly TimeSpan s_firstStarts = TimeSpan.FromSeconds(15);
+
+    // A wrong device is asked every minute, and the limit on queries can add another.
+    private static readonly TimeSpan s_deviceRecovery = TimeSpan.FromSeconds(150);
 
     /// <summary>The time after the last fault within which an epoch with all nodes must be active (invariant L2). It
     /// covers failure detection, reboots and the timeouts of epoch formation.</summary>
@@ -262,6 +266,8 @@ public sealed class SeedRun : IDisposable
         Wait("L1: the cluster is not healthy", HealingBound, IsHealthy);
         Cluster.Evaluated("L12");
         HealedAfter = Cluster.Scheduler.Now - began;
+        Wait("L1: a repaired fence device still counts as wrong", s_deviceRecovery, () =>
+            Cluster.Hosts.All(host => host.View is not { } view || WrongDevice.AllOf(view.Cib.Configuration).IsEmpty));
         if (IsBroken)
         {
             return;

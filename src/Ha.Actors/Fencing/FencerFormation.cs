@@ -3,7 +3,6 @@ using Akka.Event;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Policy;
-using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
@@ -216,15 +215,9 @@ public sealed partial class FencerActor
         _unlogged = next;
     }
 
-    // Returns the steps for fencing that must precede a new epoch. Watchdog devices are excluded, because each side of
-    // a partition would assume that the other had lost quorum and reset itself.
-    private FencingProgress PlanForEpoch(Cib cib, string target, string action, string offBy = "")
-    {
-        var watchdogs = FencingDevices.Attempts(cib.Configuration, target).SelectMany(devices => devices)
-            .Where(FencingDevices.IsWatchdog).Select(device => device.Id);
-        var forbidden = FencingFacts.ForbiddenDevices(cib, _self, Now).AddRange(watchdogs);
-        return FencingMachine.Plan(cib.Configuration, target, action, forbidden, offBy);
-    }
+    private FencingProgress PlanForEpoch(Cib cib, string target, string action, string offBy = "") =>
+        FencingMachine.PlanForEpoch(
+            cib.Configuration, target, action, FencingFacts.ForbiddenDevices(cib, _self, Now), offBy);
 
     // Explains a job's delay for the journal.
     private string DelayReason(ReplicaView view, FencingJob work) =>

@@ -1,11 +1,12 @@
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
 /// <summary>One call of a fence device.</summary>
 /// <param name="Device">The fence device.</param>
-/// <param name="Action">The action: reboot, off or on.</param>
+/// <param name="Action">The action: reboot, off, on or status.</param>
 /// <param name="Attempt">The index of the fencing level, or of the alternative device, that the step belongs
 /// to.</param>
 /// <param name="MayFail">True if a failure does not fail the level, as when power is restored after a successful
@@ -52,11 +53,16 @@ public abstract record FencingNext
 /// <see cref="UnfencingRules"/>.</para>
 /// <para>A device is retried until its retries or its timeout are used up, and then the next level is tried, so one
 /// broken device does not block a failover.</para>
+/// <para>Where <see cref="WrongDeviceRules"/> doubt a device's "off", its level begins with a status query, and fails
+/// unless the answer is "on". Once a hypervisor has reported the guest as on, no other hypervisor is tried, because it
+/// would report success for a guest that it does not run.</para>
 /// <para>If no level succeeds, or no device can reach the target, the request fails. Fencing is never assumed to have
 /// worked.</para>
 /// </remarks>
 public static class FencingMachine
 {
+    private const string Status = "status";
+
     /// <summary>Returns the steps that fence a target. A reboot with several devices in one level becomes all off, then
     /// all on.</summary>
     /// <param name="configuration">The configuration with the devices and levels.</param>
@@ -69,13 +75,16 @@ public static class FencingMachine
         string offBy = "")
     {
         var steps = new List<FencingStep>();
-        foreach (var (attempt, devices) in FencingDevices.Attempts(configuration, target).Index())
+        var attempts = WrongDeviceRules.AttemptsFor(configuration, target)
+            .Where(one => action != "on" || one.MustBeOn.IsEmpty);
+        foreach (var (attempt, (devices, mustBeOn)) in attempts.Index())
         {
             if (devices.Any(device => forbidden.Contains(device.Id)))
             {
                 continue;
             }
 
+            steps.AddRange(mustBeOn.Select(one => new FencingStep(ForQuery(one), Status, attempt, MayFail: false)));
             var others = devices.Where(device => !StorageFencing.IsDevice(device)).ToList();
             if (others.Count < devices.Count && action == "on")
             {
@@ -105,13 +114,36 @@ public static class FencingMachine
         return new FencingProgress(target, steps.ToValueList(), 0, 0, []);
     }
 
+    /// <summary>Like <see cref="Plan"/>, for fencing that must precede a new epoch. Watchdog devices are excluded,
+    /// because each side of a partition would assume that the other had lost quorum and reset itself.</summary>
+    public static FencingProgress PlanForEpoch(
+        Configuration configuration, string target, string action, ValueList<string> forbidden, string offBy = "")
+    {
+        var watchdogs = FencingDevices.ConfiguredAttempts(configuration, target).SelectMany(devices => devices)
+            .Where(FencingDevices.IsWatchdog).Select(device => device.Id);
+        return Plan(configuration, target, action, forbidden.AddRange(watchdogs), offBy);
+    }
+
+    // The query gets one short try and no delay, so that a hypervisor that is down holds up the others only briefly.
+    private static Primitive ForQuery(Primitive device)
+    {
+        var parameters = FencingDevices.ParametersOf(device).Remove("pcmk_delay_base").Remove("pcmk_delay_max");
+        var timeout = FencingDevices.TimeoutOf(Status, parameters, PowerStatusRules.QueryTimeout);
+        var values = parameters.SetItem("pcmk_status_retries", "1")
+            .SetItem("pcmk_status_timeout", $"{(long)timeout.TotalMilliseconds}ms");
+        return device with
+        {
+            Parameters = [AttributeSet.Of("query", [.. values.Select(pair => new NameValue(pair.Key, pair.Value))])],
+        };
+    }
+
     /// <summary>Returns the power switches that a reboot may have left off when it ended at its current step.</summary>
     /// <param name="progress">The progress.</param>
     /// <param name="isFinished">True if the current step has succeeded, and false if its result is unknown.</param>
     public static ValueList<Primitive> LeftOff(FencingProgress progress, bool isFinished)
     {
         var begun = progress.Steps.Take(progress.At + 1)
-            .Where(step => step.Attempt == progress.Steps[progress.At].Attempt).ToList();
+            .Where(step => step.Attempt == progress.Steps[progress.At].Attempt && step.Action != Status).ToList();
         var finished = isFinished ? begun : begun.SkipLast(1);
         return begun.Where(step => step.Action != "on").Select(step => step.Device)
             .Except(finished.Where(step => step.Action != "off").Select(step => step.Device))
@@ -134,7 +166,7 @@ public static class FencingMachine
     /// <summary>Returns what follows the result of the current step.</summary>
     /// <param name="progress">The progress so far.</param>
     /// <param name="succeeded">True if the device reported success.</param>
-    /// <param name="text">The device's error message.</param>
+    /// <param name="text">The device's error message, or its answer to a status query.</param>
     /// <param name="isTimeOver">True if the device's timeout, which all its retries share, is used up.</param>
     public static FencingNext After(FencingProgress progress, bool succeeded, string text, bool isTimeOver = false)
     {
@@ -144,12 +176,33 @@ public static class FencingMachine
             return AfterFailure(progress, step, text, isTimeOver);
         }
 
+        if (step.Action == Status && text == FenceResult.Off)
+        {
+            return AfterFailure(progress, step, WhyOffIsRefused(step.Device, progress.Target), isTimeOver: true);
+        }
+
+        if (step.Action == Status && WrongDeviceRules.IsHypervisor(step.Device))
+        {
+            progress = WithoutOtherHypervisors(progress, step.Attempt);
+        }
+
         var next = progress.At + 1;
         return next < progress.Steps.Count && progress.Steps[next].Attempt == step.Attempt
             ? Go(progress with { At = next, Tries = 0 })
             : new FencingNext.Succeeded(string.Join(
                 '+', progress.Steps.Where(done => done.Attempt == step.Attempt).Select(done => done.Device.Id)
                     .Distinct(StringComparer.Ordinal)));
+    }
+
+    private static string WhyOffIsRefused(Primitive device, string target) => WrongDeviceRules.IsHypervisor(device)
+        ? $"{target} does not run on this hypervisor, but may run on another"
+        : $"its answer that {target} is off is not accepted, because it gave the same answer while {target} was running";
+
+    private static FencingProgress WithoutOtherHypervisors(FencingProgress progress, int attempt)
+    {
+        var others = progress.Steps.Where(step => step.Attempt > attempt && WrongDeviceRules.IsHypervisor(step.Device))
+            .Select(step => step.Attempt).ToHashSet();
+        return progress with { Steps = [.. progress.Steps.Where(step => !others.Contains(step.Attempt))] };
     }
 
     private static FencingNext AfterFailure(

@@ -23,13 +23,12 @@ public sealed record PowerAnswer(PowerQuestion Question, string OffBy);
 
 /// <summary>Asks fence devices for the power status of other nodes, as <see cref="PowerStatusRules"/> decide. "Off"
 /// ends the engine's wait for a silent node, and the fencer's delay in a fence race. It never replaces the fencing.
-/// "On" and no answer change nothing.</summary>
+/// "On" and no answer change nothing. The actor also stores which devices report a running node as off.</summary>
 public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : UntypedActor, IWithTimers
 {
     private const string StatusAction = "status";
 
-    // Short, so that the next fencing level is asked if a BMC has lost power together with its host.
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_changeDeadline = TimeSpan.FromSeconds(30);
 
     // A guest that is being migrated is first "on" and then "off" on its old hypervisor. Its heartbeats get this long
     // to arrive from the new one.
@@ -47,6 +46,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
     // The devices that each node may not use, for the configuration in _view.
     private readonly Dictionary<string, ValueList<string>> _forbidden = new(StringComparer.Ordinal);
     private ReplicaView? _view;
+    private long _requests;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -80,7 +80,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
                 return;
             case QueryDue:
                 break;
-            case ReplicaEvent.NeedsFencing:
+            case ReplicaEvent.NeedsFencing or ChangeAnswer:
                 return;
             default:
                 Unhandled(message);
@@ -110,6 +110,11 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
                 var levels = LevelsOf(_self, node.Name);
                 _records[node.Name] = known.Find(pair => pair.Key == node.Name && pair.Value.Levels == levels).Value
                     ?? new PowerRecord(levels);
+            }
+
+            foreach (var change in view.IsCoordinator ? PowerStatusRules.Removals(configuration) : [])
+            {
+                Propose(change);
             }
         }
 
@@ -216,7 +221,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             Action = StatusAction,
             Target = round.Target,
             Parameters = parameters,
-            Timeout = FencingDevices.TimeoutOf(StatusAction, parameters, s_timeout),
+            Timeout = FencingDevices.TimeoutOf(StatusAction, parameters, PowerStatusRules.QueryTimeout),
             NeedsPowerSwitch = true,
         };
         Context.Run(
@@ -263,12 +268,35 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             return;
         }
 
+        // The target may have lost its power during the query.
+        if (result.IsOff && !PowerStatusRules.IsRunning(_view!, target))
+        {
+            return;
+        }
+
         var next = _records[target] = PowerStatusRules.Verified(
             record, device.Id, result, EngineTiming.ResetNoticedWithin(_view!.DetectionTime), Context.Now);
         if (next.Wrong.Count > record.Wrong.Count)
         {
             _log.Warning($"The fence device {device.Id} reports that {target} is powered off, but {target} is running. "
-                + $"Fencing with this device could report success without stopping {target}. Check the device's address and plug, then run 'ha fence test'.");
+                + $"The cluster no longer accepts that answer from this device. Unless {target} is a guest on another hypervisor, check the device's address and plug, then run 'ha fence test'.");
+        }
+
+        var asked = new WrongDevice(device.Id, target);
+        if (PowerStatusRules.ChangeAfter(_view.Cib.Configuration, next, asked, result) is { } change)
+        {
+            Propose(change);
+        }
+    }
+
+    // The change holds only in this epoch, because the target may have failed by the next.
+    private void Propose(CibChange change)
+    {
+        if (_view?.Epoch is EpochState.Active epoch)
+        {
+            var id = $"{ports.Config.Incarnation}-power{_requests++}";
+            replica.Tell(
+                new ReplicaMessage.Propose(id, _self, change, s_changeDeadline) { OnlyInEpoch = epoch.Number });
         }
     }
 

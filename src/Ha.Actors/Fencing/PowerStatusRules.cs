@@ -1,6 +1,8 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
+using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
@@ -17,6 +19,9 @@ public sealed record PowerRecord(ValueList<ValueList<Primitive>> Levels)
 
     /// <summary>The devices that reported "off" twice in a row while the target was a member.</summary>
     public ValueList<string> Wrong { get; init; } = [];
+
+    /// <summary>The devices that the CIB has as a <see cref="WrongDevice"/>, whichever node found them.</summary>
+    public ValueList<string> Stored { get; init; } = [];
 
     /// <summary>The target's incarnation when the devices were last verified.</summary>
     public string Incarnation { get; init; } = "";
@@ -42,12 +47,17 @@ public sealed record PowerRecord(ValueList<ValueList<Primitive>> Levels)
 /// <remarks>
 /// <para>A device is believed only if it has reported "on" while the node was a member. fence_virsh, for example,
 /// reports "off" for a guest that runs on another hypervisor. That can change, so the devices are verified again after
-/// each silence and every few minutes.</para>
+/// each silence and every few minutes. A device that keeps reporting "off" for a member is stored as a
+/// <see cref="WrongDevice"/>, until it reports "on".</para>
 /// <para>A BMC may have only four sessions, and the fencing needs one. One node therefore asks about each target, at
 /// most three times in a silence, and less often about a node that keeps falling silent.</para>
 /// </remarks>
 public static class PowerStatusRules
 {
+    /// <summary>The default timeout of a query. It is short, so that the next fencing level is asked if a BMC has lost
+    /// power together with its host.</summary>
+    public static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
+
     private const int MaxRounds = 3;
     private const int MaxQueriesPerWindow = 12;
 
@@ -101,6 +111,10 @@ public static class PowerStatusRules
             };
         }
 
+        // If another node has found a wrong device, this node may be the one that has to notice its repair.
+        var stored = WrongDevice.About(view.Cib.Configuration, target);
+        var isNews = stored.Except(record.Stored).Except(record.Wrong).Any();
+        record = record with { Stored = stored, VerifyAt = isNews ? now : record.VerifyAt };
         var incarnation = view.Cib.Status.Find(target)?.Incarnation ?? "";
         return incarnation == record.Incarnation
             ? record : record with { Incarnation = incarnation, Doubted = [], VerifyAt = now };
@@ -158,16 +172,37 @@ public static class PowerStatusRules
         }
 
         return record.Doubted.Contains(device)
-            ? record with { Trusted = Without(record.Trusted), Wrong = Without(record.Wrong).Add(device) }
+            ? Again(s_verifyRetry) with { Trusted = Without(record.Trusted), Wrong = Without(record.Wrong).Add(device) }
             : Again(noticedWithin) with { Doubted = record.Doubted.Add(device) };
     }
 
+    /// <summary>Returns the change that a verification calls for, or null. If it is lost, the next verification repeats
+    /// it.</summary>
+    /// <param name="configuration">The committed configuration.</param>
+    /// <param name="record">The result of <see cref="Verified"/>.</param>
+    /// <param name="asked">The device and its target.</param>
+    /// <param name="result">The device's answer.</param>
+    public static CibChange? ChangeAfter(
+        Configuration configuration, PowerRecord record, WrongDevice asked, FenceResult result)
+    {
+        if (record.Stored.Contains(asked.Device))
+        {
+            return result is { Succeeded: true, IsOff: false } ? asked.Remove(configuration) : null;
+        }
+
+        return result.IsOff && record.Wrong.Contains(asked.Device) ? asked.Store() : null;
+    }
+
+    /// <summary>Returns the changes that remove the records of devices and nodes that are gone.</summary>
+    public static IEnumerable<CibChange> Removals(Configuration configuration) => WrongDevice.AllOf(configuration)
+        .Where(one => !WrongDeviceRules.IsCurrent(configuration, one)).Select(one => one.Remove(configuration));
+
     /// <summary>Returns the levels whose answer may end the wait for a silent node.</summary>
     public static ValueList<ValueList<Primitive>> TrustedLevels(PowerRecord record) =>
-        record.Levels.Where(level => level.All(device => record.Trusted.Contains(device.Id))).ToValueList();
+        PlausibleLevels(record).Where(level => level.All(device => record.Trusted.Contains(device.Id))).ToValueList();
 
     /// <summary>Returns the levels whose answer may end the delay of a fence race. The node that verified them may be
     /// in the other half, so it is enough that they are not known to be wrong.</summary>
     public static ValueList<ValueList<Primitive>> PlausibleLevels(PowerRecord record) =>
-        record.Levels.Where(level => !level.Any(device => record.Wrong.Contains(device.Id))).ToValueList();
+        [.. record.Levels.Where(level => !level.Any(device => record.Wrong.Concat(record.Stored).Contains(device.Id)))];
 }

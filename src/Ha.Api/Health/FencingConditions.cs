@@ -1,5 +1,6 @@
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Fencing;
 
 namespace Ha.Api.Health;
@@ -10,6 +11,8 @@ internal static class FencingConditions
     public static readonly ConditionKind Failed = new("fencing-failed", Severity.Warning);
     public static readonly ConditionKind NoWatchdog = new("watchdog-missing", Severity.Warning);
     public static readonly ConditionKind NoDevice = new("fence-device-missing", Severity.Warning);
+    public static readonly ConditionKind Wrong = new("fence-device-wrong", Severity.Warning);
+    public static readonly ConditionKind GuestElsewhere = new("guest-on-other-hypervisor", Severity.Info);
     public static readonly ConditionKind Sbd = new("sbd-failed", Severity.Warning);
     public static readonly ConditionKind NotUnfenced = new("node-not-unfenced", Severity.Warning);
     public static readonly ConditionKind AboutToReset = new("node-about-to-reset", Severity.Warning);
@@ -29,6 +32,9 @@ internal static class FencingConditions
                $"{node.Name} cannot be fenced. It has no fence device and has not reported a working watchdog. If it fails, no resource fails over until you confirm that it is powered off.",
                $"ha check  (on {node.Name})"),
         .. Uncovered(input.Cib),
+        .. from record in WrongDevice.AllOf(input.Cib.Configuration)
+           where input.Cib.Configuration.IsFencingEnabled && WrongDeviceRules.IsCurrent(input.Cib.Configuration, record)
+           select OfWrongDevice(input.Cib.Configuration, record) with { Part = record.Target },
         .. input.Cib.Status.Nodes.Where(state => state.IsMember == true)
             .SelectMany(state => Reported(input.Cib, state)),
         .. from reset in LateFencing.ImminentResets(input.Cib.Status)
@@ -57,11 +63,28 @@ internal static class FencingConditions
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && FencingDevices.Attempts(cib.Configuration, node).All(devices => devices.Any(FencingDevices.IsWatchdog));
 
+    private static Condition OfWrongDevice(Configuration configuration, WrongDevice record)
+    {
+        var (device, target) = record;
+        if (WrongDeviceRules.IsGuestElsewhere(configuration, record))
+        {
+            return GuestElsewhere.Of(device, $"{target} does not run on the hypervisor of the fence device {device}, so the cluster relies on another hypervisor's device to fence it.");
+        }
+
+        var effect = FencingDevices.Attempts(configuration, target).IsEmpty
+            ? $"No other device can fence {target}. If it fails, no resource fails over until you confirm that it is powered off."
+            : $"The cluster fences {target} with its other devices.";
+        return Wrong.Of(
+            device, $"The fence device {device} reported {target} as powered off while it was running, so its answer is not accepted. {effect}",
+            $"Correct the device's address or its plug for {target}, then run 'ha fence test'.");
+    }
+
     private static IEnumerable<Condition> Uncovered(Cib cib)
     {
         if (cib.Configuration is { IsFencingEnabled: true, Nodes.Count: > 1, Resources.IsEmpty: false }
             && Witnesses.OtherNodes(cib.Configuration).Select(node => node.Name)
-                .Where(name => FencingDevices.Attempts(cib.Configuration, name).IsEmpty).ToList() is [_, ..] uncovered)
+                .Where(name => FencingDevices.ConfiguredAttempts(cib.Configuration, name).IsEmpty).ToList()
+                is [_, ..] uncovered)
         {
             var isWatchdogOff = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is not null
                 && !WatchdogPromise.ToleratesOneFailure(WatchdogPromise.VotesOf(cib));

@@ -77,7 +77,7 @@ internal static class StatusView
         var members = resource.Members.Select(member => WithFailover(member, input)).ToList();
         return resource with
         {
-            CanFailOverTo = targets.Nodes,
+            CanFailOverTo = FencedFailover.TargetsOf(input.Cib.Configuration, input.Plan, targets),
             NotReadyOn = targets.Obstacles.Count > 0 ? targets.Obstacles.ConvertAll(one => one.Node) : null,
             Check = check,
             Down = resource.Down || check == RemoteChecks.Unreachable || members.Exists(member => member.Down),

@@ -69,6 +69,7 @@ public static class JsonRecords
 [JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
 [JsonSerializable(typeof(Procedure))]
+[JsonSerializable(typeof(WrongDevice))]
 [JsonSerializable(typeof(Dictionary<string, ResourceReadiness>), TypeInfoPropertyName = "Readiness")]
 [JsonSerializable(typeof(Dictionary<string, RemoteResult>), TypeInfoPropertyName = "RemoteResults")]
 [JsonSerializable(typeof(string[]))]

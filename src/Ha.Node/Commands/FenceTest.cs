@@ -37,7 +37,7 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
         var nodes = Witnesses.OtherNodes(configuration).Select(node => node.Name)
             .Where(name => only is null || name == only).ToList();
         var uses = nodes.ToDictionary(
-            name => name, name => FencingDevices.Attempts(configuration, name), StringComparer.Ordinal);
+            name => name, name => FencingDevices.ConfiguredAttempts(configuration, name), StringComparer.Ordinal);
         var devices = uses.Values.SelectMany(attempts => attempts).SelectMany(devices => devices)
             .Concat(only is null ? FencingDevices.All(configuration) : [])
             .DistinctBy(device => device.Id).OrderBy(device => device.Id, StringComparer.Ordinal).ToList();
@@ -155,7 +155,12 @@ internal sealed class FenceTest(IFenceAgents agents, AgentDescriptions descripti
             }
         }
 
-        findings.AddRange(probes
+        // A guest runs on one of its hypervisors, so the others rightly report it as off.
+        var ofHypervisors = probes.FindAll(probe => FencingDevices.All(configuration)
+            .Any(device => device.Id == probe.Device && WrongDeviceRules.IsHypervisor(device)));
+        var elsewhere = ofHypervisors.Where(
+            probe => ofHypervisors.Exists(other => other.Node == probe.Node && other.State == "on"));
+        findings.AddRange(probes.Except(elsewhere)
             .Where(probe => probe.State == "off" && online.Contains(probe.Node, StringComparer.Ordinal))
             .Select(probe => StorageFencing.DevicesOf(configuration, probe.Node).Any(one => one.Id == probe.Device)
                 ? $"{probe.Node} is running, but its reservation key is not registered on the disks of fence device '{probe.Device}', so it cannot write to them. "

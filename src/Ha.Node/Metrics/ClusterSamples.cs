@@ -186,8 +186,9 @@ internal static class ClusterSamples
                 snapshot.Add(ClusterMetrics.ResourceNotRunning, 1, ("resource", resource.Id), ("code", resource.Code));
             }
 
-            if (targets.GetValueOrDefault(resource.Id) is { Nodes.Count: var spare })
+            if (targets.GetValueOrDefault(resource.Id) is { } known)
             {
+                var spare = FencedFailover.TargetsOf(cib.Configuration, plan, known).Count;
                 snapshot.Add(ClusterMetrics.SpareNodes, spare, ("resource", resource.Id));
             }
         }

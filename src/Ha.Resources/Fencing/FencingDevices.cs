@@ -1,5 +1,6 @@
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Regex = System.Text.RegularExpressions.Regex;
 using RegexOptions = System.Text.RegularExpressions.RegexOptions;
@@ -32,6 +33,14 @@ public static class FencingDevices
     /// <summary>The default timeout of a fencing action.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>Returns the <see cref="ConfiguredAttempts"/> that the cluster can rely on; see
+    /// <see cref="WrongDeviceRules"/>.</summary>
+    public static ValueList<ValueList<Primitive>> Attempts(Configuration configuration, string target)
+    {
+        var (attempts, wrong) = (ConfiguredAttempts(configuration, target), WrongDevice.About(configuration, target));
+        return wrong.IsEmpty ? attempts : [.. attempts.Where(level => WrongDeviceRules.WrongIn(level, wrong).IsEmpty)];
+    }
+
     /// <summary>Returns the alternatives for fencing a target, in the order to try them. Each is a list of devices that
     /// must all succeed.</summary>
     /// <remarks>If the target has fencing levels, only those are used, in index order. A level with a missing device is
@@ -40,7 +49,7 @@ public static class FencingDevices
     /// <para>Storage devices leave the target running, so a level that has nothing else ends with the watchdog, and is
     /// skipped if watchdog fencing is unavailable. Without levels, all storage devices form one alternative.</para>
     /// </remarks>
-    public static ValueList<ValueList<Primitive>> Attempts(Configuration configuration, string target)
+    public static ValueList<ValueList<Primitive>> ConfiguredAttempts(Configuration configuration, string target)
     {
         var watchdog = WatchdogOf(configuration, target);
         var attempts = DeviceAttempts(configuration, target)
@@ -64,7 +73,7 @@ public static class FencingDevices
     /// <summary>Returns the <c>fence_sbd</c> devices that the cluster would use against a node.</summary>
     public static ValueList<Primitive> SbdDevicesFor(Configuration configuration, string node) =>
         !All(configuration).Any(IsSbd) || !configuration.IsFencingEnabled ? []
-        : Attempts(configuration, node).SelectMany(devices => devices).Where(IsSbd)
+        : ConfiguredAttempts(configuration, node).SelectMany(devices => devices).Where(IsSbd)
             .DistinctBy(device => device.Id).ToValueList();
 
     // An explicitly configured watchdog device limits watchdog fencing to the nodes that it lists.

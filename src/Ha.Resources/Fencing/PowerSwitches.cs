@@ -33,7 +33,7 @@ public static class PowerSwitches
     /// <param name="forbidden">The devices that the asking node may not use.</param>
     public static ValueList<ValueList<Primitive>> LevelsOf(
         Configuration configuration, string target, ValueList<string> forbidden) =>
-        FencingDevices.Attempts(configuration, target)
+        FencingDevices.ConfiguredAttempts(configuration, target)
             .Where(level => !level.Any(device => forbidden.Contains(device.Id)))
             .Select(level => level.Where(Includes).ToValueList())
             .Where(level => !level.IsEmpty)

@@ -73,6 +73,10 @@ public sealed record FencingFaults
     /// <summary>A host that the device reports as off even while it runs; empty for none.</summary>
     public string ReportsOff { get; init; } = "";
 
+    /// <summary>True if the device controls another machine than its target, and that machine is off. It then reports
+    /// "off" and success, and switches no host.</summary>
+    public bool ControlsOtherMachine { get; init; }
+
     /// <summary>True if the device completes a request even after the requesting daemon has died or canceled
     /// it.</summary>
     public bool IgnoresCancellation { get; init; }

@@ -19,6 +19,12 @@ internal sealed class SimulatedFencing(
             return await RunOnDisks(request, now, cancel);
         }
 
+        if (now.ControlsOtherMachine)
+        {
+            await scheduler.Delay(s_statusTime, CancellationToken.None);
+            return new FenceResult(true, request.Action == "status" ? FenceResult.Off : "", "", s_statusTime);
+        }
+
         if (request.Action == "status")
         {
             await scheduler.Delay(s_statusTime, CancellationToken.None);

@@ -166,10 +166,13 @@ internal sealed class FencingChecker(SimulatedCluster cluster) : Checker(cluster
 
         Cluster.Evaluated("L11");
 
-        // Without a fence device no agent is started, because the target's watchdog does the fencing.
+        // Without a fence device no agent is started, because the target's watchdog does the fencing. A device that
+        // must first report the target as on switches nothing until it has.
         if (_due.Remove((host.Name, record.Target)) && isStillWanted
-            && Now > _mayWaitUntil.GetValueOrDefault((host.Name, record.Target)) && FencingDevices.Attempts(
-            host.View!.Cib.Configuration, record.Target).Any(devices => !devices.Any(FencingDevices.IsWatchdog)))
+            && Now > _mayWaitUntil.GetValueOrDefault((host.Name, record.Target))
+            && WrongDeviceRules.AttemptsFor(host.View!.Cib.Configuration, record.Target)
+                .TakeWhile(attempt => attempt.MustBeOn.IsEmpty)
+                .Any(attempt => !attempt.Devices.Any(FencingDevices.IsWatchdog)))
         {
             Violate("L11", $"{host.Name} did not start fencing {record.Target} within {s_longestDispatch.TotalMilliseconds:0} ms of the request");
         }

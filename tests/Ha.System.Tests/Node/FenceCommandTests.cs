@@ -114,6 +114,16 @@ public sealed class FenceCommandTests : IDisposable
         Assert.Equal(3, reply.Probes.Count);
     }
 
+    [Theory]
+    [InlineData("a:n2=off", true)]
+    [InlineData("a:n2=off b:n2=off", false)]
+    public async Task A_test_accepts_that_a_guest_runs_on_only_one_of_its_hypervisors(string answers, bool isGood)
+    {
+        var configuration = Configuration("fencing { a.agent = fence_virsh, b.agent = fence_virsh }");
+        var test = new FenceTest(new Scripted(answers), new AgentDescriptions("", _folder, "", ""));
+        Assert.Equal(isGood, (await test.Run(configuration, null, "n1", ["n1", "n2"], default)).Good);
+    }
+
     [Fact]
     public async Task A_test_finds_a_node_without_a_watchdog()
     {

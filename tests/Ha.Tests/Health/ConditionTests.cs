@@ -35,6 +35,8 @@ public sealed class ConditionTests
         ["fencing-failed/n3"] = new(FailFencing, world => world.Do("confirm-off n3")),
         ["watchdog-missing/n3"] = File("fencing.power.targets = [n1, n2], cluster.properties.fencing-watchdog-timeout = 30s"),
         ["fence-device-missing"] = Commands("meta power target-role Stopped", "meta power target-role -"),
+        ["fence-device-wrong/power/n3"] = Wrong("power"),
+        ["guest-on-other-hypervisor/a/n3"] = Wrong("a") with { More = "fencing { a.agent = fence_virsh, b.agent = fence_virsh }" },
         ["sbd-failed/n3"] = Attribute(SbdReport.Attribute, "sbd is not running"),
         ["node-not-unfenced/n3"] = new(FailUnfencing, world => world.Configure("")),
         ["node-about-to-reset/n2"] = Attribute(LateFencing.Attribute, "f1,n2,imminent,0,"),
@@ -213,6 +215,10 @@ public sealed class ConditionTests
 
     private static Case Option(string name, string value) =>
         new(world => world.Set(name, value), world => world.Set(name, null));
+
+    private static Case Wrong(string device) => new(
+        world => world.Apply(new WrongDevice(device, "n3").Store()),
+        world => world.Apply(new WrongDevice(device, "n3").Remove(world.Cib.Configuration)));
 
     private static Case File(string more) => new(world => world.Configure(more), world => world.Configure(""));
 

@@ -1,0 +1,35 @@
+using System.Text.Json;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Records;
+
+/// <summary>A fence device that has reported a running node as powered off. Fence agents report success for a host that
+/// is off already, so this device would not stop that node. The record is in the log, because the node that does the
+/// fencing may be another one, may have restarted, or may have no quorum.</summary>
+/// <param name="Device">The device's ID.</param>
+/// <param name="Target">The node. The device may be right about other nodes.</param>
+public sealed record WrongDevice(string Device, string Target)
+{
+    /// <summary>The prefix of the cluster option.</summary>
+    public const string Prefix = JsonRecords.Prefix + "wrong-device-";
+
+    private string Option => JsonRecords.NameOf(Prefix, $"{Device} {Target}");
+
+    /// <summary>Returns the stored records.</summary>
+    public static ValueList<WrongDevice> AllOf(Configuration configuration) =>
+        JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option);
+
+    /// <summary>Returns the IDs of the devices that are wrong about a node.</summary>
+    public static ValueList<string> About(Configuration configuration, string target) =>
+        [.. AllOf(configuration).Where(one => one.Target == target).Select(one => one.Device)];
+
+    /// <summary>Returns the record, or null if the text is not one.</summary>
+    public static WrongDevice? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.WrongDevice);
+
+    /// <summary>Returns the change that stores this record.</summary>
+    public CibChange.SetProperty Store() =>
+        new(Option, JsonSerializer.Serialize(this, RecordJson.Default.WrongDevice), "");
+
+    /// <summary>Returns the change that removes this record.</summary>
+    public CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option) ?? "");
+}

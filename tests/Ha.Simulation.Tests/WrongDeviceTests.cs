@@ -1,0 +1,115 @@
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Simulation.Fakes;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary>A fence device controls another machine than n2, and so reports success without stopping n2. The simulated
+/// world fails a scene in which the service runs twice.</summary>
+public sealed class WrongDeviceTests
+{
+    private const string TwoLevels = """
+        fencing { a.agent = fence_lab, b.agent = fence_lab }
+        fencing-levels.n2 = [[a], [b]]
+        """;
+
+    private const string Hypervisors = """
+        fencing { a.agent = fence_virsh, b.agent = fence_virsh }
+        fencing-levels.n2 = [[a], [b]]
+        """;
+
+    private string _wrong = "a";
+
+    [Theory]
+    [InlineData(2, true, false)]
+    [InlineData(2, true, true)]
+    [InlineData(2, false, false)]
+    [InlineData(3, true, false)]
+    [InlineData(3, true, true)]
+    [InlineData(3, false, false)]
+    public void The_next_level_fences_the_host(int nodes, bool isEmbedded, bool restartsDaemons)
+    {
+        using var scene = Started(nodes, isEmbedded, TwoLevels);
+        if (restartsDaemons)
+        {
+            // The new daemons get no answer to a query, so they know of the device only from the log.
+            scene.Cluster.DeviceFaults = call => call.Action == "status"
+                ? new FencingFaults { IsDead = true } : new FencingFaults { ControlsOtherMachine = call.DeviceId == "a" };
+            foreach (var host in scene.Cluster.Hosts.Where(host => host.Name != "n2"))
+            {
+                scene.Cluster.KillDaemon(host.Name);
+                scene.Cluster.StartDaemon(host.Name);
+                scene.Stays(() => scene.Where("web") == "n2", seconds: 20);
+            }
+        }
+
+        HangAndFailOver(scene);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Without_another_device_nothing_fails_over_until_the_device_is_repaired(int nodes)
+    {
+        using var scene = Started(nodes, isEmbedded: true, "fencing.a.agent = fence_lab");
+        scene.Cluster.Pause("n2", TimeSpan.FromHours(1), withEngine: true);
+        scene.Stays(() => scene.Where("web") == "n2", seconds: 180);
+        _wrong = "";
+        scene.Until(() => scene.Cluster["n2"].Truth.Boots == 2, seconds: 180);
+    }
+
+    [Theory]
+    [InlineData(2, "a")]
+    [InlineData(2, "b")]
+    [InlineData(3, "a")]
+    [InlineData(3, "b")]
+    public void A_guest_that_has_just_moved_is_fenced_on_its_new_hypervisor(int nodes, string movesTo)
+    {
+        _wrong = movesTo;
+        using var scene = Started(nodes, isEmbedded: true, Hypervisors);
+        _wrong = movesTo == "a" ? "b" : "a";
+        HangAndFailOver(scene);
+    }
+
+    [Fact]
+    public void The_device_counts_again_once_it_reports_the_host_as_on()
+    {
+        using var scene = Started(3, isEmbedded: true, TwoLevels);
+        _wrong = "";
+        scene.Until(() => WrongDevice.AllOf(scene.Cib.Configuration).IsEmpty, seconds: 70);
+        HangAndFailOver(scene);
+        Assert.Equal("a", scene.Cib.Status.Fencing.First(one => one.State == FencingState.Succeeded).Device);
+    }
+
+    [Fact]
+    public void The_record_ends_with_its_device()
+    {
+        using var scene = Started(3, isEmbedded: true, TwoLevels);
+        scene.Apply("fencing.b.agent = fence_lab");
+        scene.Until(() => WrongDevice.AllOf(scene.Cib.Configuration).IsEmpty, seconds: 5);
+    }
+
+    // A hung host keeps its service, unlike one that only lacks quorum.
+    private static void HangAndFailOver(Scene scene)
+    {
+        scene.Cluster.Pause("n2", TimeSpan.FromHours(1), withEngine: true);
+        scene.Until(() => scene.Where("web") is not ("n2" or ""));
+        Assert.DoesNotContain("n2", scene.Where("web"), StringComparison.Ordinal);
+    }
+
+    private Scene Started(int nodes, bool isEmbedded, string fencing)
+    {
+        var scene = new Scene(nodes, isEmbedded);
+        scene.Cluster.DeviceFaults = call =>
+            new FencingFaults { ControlsOtherMachine = call.DeviceId == _wrong && call.Target == "n2" };
+        scene.Apply($$"""
+            {{fencing}}
+            resources.web.agent = "ocf:lab:a"
+            constraints.location.home { rsc = web, node = n2, score = 1000 }
+            """);
+        scene.Until(() => scene.Where("web") == "n2" && !WrongDevice.AllOf(scene.Cib.Configuration).IsEmpty);
+        scene.Stays(() => scene.Where("web") == "n2", seconds: 5);
+        Assert.Equal([new WrongDevice(_wrong, "n2")], WrongDevice.AllOf(scene.Cib.Configuration));
+        return scene;
+    }
+}
