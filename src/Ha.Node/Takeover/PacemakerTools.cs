@@ -7,6 +7,15 @@ using Ha.Resources.Linux.Processes;
 
 namespace Ha.Node.Takeover;
 
+/// <summary>An active resource. Its text is stored in a <see cref="Snapshot"/>.</summary>
+internal sealed record Placed(string Id, string Node, bool IsPromoted, bool HasFailed)
+{
+    /// <summary>The ID without the number of a clone instance.</summary>
+    public string Resource => InstanceId.ResourceOf(Id);
+
+    public override string ToString() => $"{Id} {(HasFailed ? "failed" : IsPromoted ? "promoted" : "running")} on {Node}";
+}
+
 /// <summary>Calls Pacemaker's own command-line tools, and reads their output.</summary>
 internal sealed class PacemakerTools(HostPrograms host)
 {
@@ -67,12 +76,16 @@ internal sealed class PacemakerTools(HostPrograms host)
     public static bool IsDisruptive(string task) =>
         task is not (OperationName.Monitor or OperationName.Notify or "cancel");
 
-    /// <summary>Returns a line for each active resource. Where a fence device runs does not matter.</summary>
+    /// <summary>Returns a line for each active resource.</summary>
     public static IReadOnlyList<string> PlacementOf(Cib cib, bool isLive = false) =>
+        [.. PlacedIn(cib, isLive).Select(one => one.ToString())];
+
+    /// <summary>Returns the active resources. Where a fence device runs does not matter.</summary>
+    public static IReadOnlyList<Placed> PlacedIn(Cib cib, bool isLive = false) =>
     [
         .. new MonitorStatus(cib, HostPrograms.Now, isLive).Active.Where(one => !one.IsFenceDevice)
-            .Select(one => $"{one.Id} {(one.HasFailed ? "failed" : one.IsPromoted ? "promoted" : "running")} on {one.Node}")
-            .Order(StringComparer.Ordinal),
+            .Select(one => new Placed(one.Id, one.Node, one.IsPromoted, one.HasFailed))
+            .OrderBy(one => one.ToString(), StringComparer.Ordinal),
     ];
 
     public static Cib Parse(string text, DiagnosticList? diagnostics = null)

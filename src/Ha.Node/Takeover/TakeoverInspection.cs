@@ -38,6 +38,7 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
         if (file.Configuration is { } configuration && findings.TrueForAll(one => one.Kind != UnsupportedKind))
         {
             findings.AddRange(TakeoverChecks.OfBehavior(configuration));
+            findings.AddRange(FailoverChecks.OfQuorum(configuration, await ReadQuorum(), HostPrograms.Now));
             findings.AddRange(await OfPlans(text, cib with { Configuration = import.WithState(configuration) }));
             findings.AddRange(configuration.IsFencingEnabled ? await OfFencing(configuration) : []);
         }
@@ -77,6 +78,9 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
 
         return new(settings.Name, findings, []);
     }
+
+    private async Task<CorosyncQuorum> ReadQuorum() =>
+        CorosyncQuorum.Parse(corosync.Nodes, await host.Run("/usr/sbin/corosync-cmapctl", ["quorum."]));
 
     private IEnumerable<TakeoverFinding> OfEngine()
     {
@@ -145,12 +149,9 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
         var findings = new List<TakeoverFinding>();
         foreach (var node in imported.Configuration.Nodes.Select(node => node.Name))
         {
-            var theirs = PacemakerTools.PlacementOf((await _tools.Simulate(original, "--node-fail", node)).After);
-            var ours = PacemakerTools.PlacementOf(Simulate(new SimulationEvent.NodeFailed(node)).After);
-            static string Only(IEnumerable<string> one, IEnumerable<string> other) =>
-                string.Join(", ", one.Except(other).DefaultIfEmpty("it stopped"));
-            findings.AddRange(ours.SequenceEqual(theirs) ? []
-                : [Difference($"If {node} fails, Pacemaker would have {Only(theirs, ours)}, and HaCluster {Only(ours, theirs)}")]);
+            var theirs = PacemakerTools.PlacedIn((await _tools.Simulate(original, "--node-fail", node)).After);
+            var ours = PacemakerTools.PlacedIn(Simulate(new SimulationEvent.NodeFailed(node)).After);
+            findings.AddRange(FailoverChecks.OfPlacement(node, theirs, ours));
         }
 
         return findings;
