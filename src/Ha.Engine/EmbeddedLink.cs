@@ -67,6 +67,9 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     /// <inheritdoc/>
     public TimeSpan DetectionTime => _list.LostAfter;
 
+    /// <inheritdoc/>
+    public TimeSpan SuspectAfter => _list.Timeouts.SuspectAfter(_list.Nodes.Count);
+
     private TimeSpan Now => TimeProvider.System.GetElapsedTime(_startedAt);
 
     /// <inheritdoc/>

@@ -72,6 +72,39 @@ public sealed class WrongDeviceTests
     }
 
     [Fact]
+    public void The_embedded_engine_finds_the_device_long_before_lost_after()
+    {
+        using var scene = new Scene(3, isEmbedded: true, lostAfter: TimeSpan.FromSeconds(8), hasProcedures: true);
+        scene.Cluster.Network.Faults = scene.Cluster.Network.Faults with { Heartbeat = TimeSpan.FromMilliseconds(200) };
+        scene.Stays(() => true, seconds: 10);
+        scene.Cluster.DeviceFaults = call => new FencingFaults { ControlsOtherMachine = call.Target == "n2" };
+        scene.Apply(TwoLevels);
+        scene.Until(() => WrongDevice.AllOf(scene.Cib.Configuration).Count == 2, seconds: 4);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_host_that_loses_its_power_during_a_query_does_not_make_its_device_wrong(bool isEmbedded)
+    {
+        using var scene = new Scene(3, isEmbedded, lostAfter: TimeSpan.FromSeconds(8), hasProcedures: isEmbedded);
+        var isAsked = false;
+        scene.Cluster.DeviceFaults = call =>
+        {
+            isAsked |= call is { Action: "status", Target: "n2" };
+            return FencingFaults.None;
+        };
+        scene.Apply("fencing.a.agent = fence_lab, resources.web.agent = \"ocf:lab:a\"");
+        scene.Stays(() => true, seconds: 20);
+        isAsked = false;
+        scene.Until(() => isAsked, seconds: 320);
+        scene.Cluster.PowerOff("n2");
+        scene.Stays(() => scene.Cluster.Hosts.All(
+            host => host.View is not { } view || WrongDevice.AllOf(view.Cib.Configuration).IsEmpty));
+        Assert.Equal(2, scene.Cluster["n2"].Truth.Boots);
+    }
+
+    [Fact]
     public void The_device_counts_again_once_it_reports_the_host_as_on()
     {
         using var scene = Started(3, isEmbedded: true, TwoLevels);

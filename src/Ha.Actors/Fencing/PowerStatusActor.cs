@@ -274,8 +274,9 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             return;
         }
 
-        var next = _records[target] = PowerStatusRules.Verified(
-            record, device.Id, result, EngineTiming.ResetNoticedWithin(_view!.DetectionTime), Context.Now);
+        // The embedded engine reports a silence long before it counts the node as failed.
+        var noticedWithin = EngineTiming.ResetNoticedWithin(ports.Members?.SuspectAfter ?? _view!.DetectionTime);
+        var next = _records[target] = PowerStatusRules.Verified(record, device.Id, result, noticedWithin, Context.Now);
         if (next.Wrong.Count > record.Wrong.Count)
         {
             _log.Warning($"The fence device {device.Id} reports that {target} is powered off, but {target} is running. "
@@ -283,7 +284,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
         }
 
         var asked = new WrongDevice(device.Id, target);
-        if (PowerStatusRules.ChangeAfter(_view.Cib.Configuration, next, asked, result) is { } change)
+        if (PowerStatusRules.ChangeAfter(_view!.Cib.Configuration, next, asked, result) is { } change)
         {
             Propose(change);
         }

@@ -147,7 +147,7 @@ public static class PowerStatusRules
     /// <param name="record">The record.</param>
     /// <param name="device">The device.</param>
     /// <param name="result">Its answer.</param>
-    /// <param name="noticedWithin">The time within which a target that has just failed stops being a member.</param>
+    /// <param name="noticedWithin">The time within which a target that has just failed is noticed.</param>
     /// <param name="now">The time on the monotonic clock.</param>
     public static PowerRecord Verified(
         PowerRecord record, string device, FenceResult result, TimeSpan noticedWithin, TimeSpan now)

@@ -15,6 +15,9 @@ public interface IEngineMembers
     /// <summary>This node's public key; empty if it has none.</summary>
     string PublicKey => "";
 
+    /// <summary>The time after which the engine reports a peer without heartbeats as silent.</summary>
+    TimeSpan SuspectAfter { get; }
+
     /// <summary>Makes the engine store and use a committed list, unless it has a later revision. Never
     /// blocks.</summary>
     void Adopt(MemberList committed);

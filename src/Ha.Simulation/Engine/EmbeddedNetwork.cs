@@ -64,6 +64,8 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
     /// <summary>The witness that may only vote, or null. It must be set before the daemons start.</summary>
     public string? Restricted { get; set; }
 
+    internal TimeSpan SuspectAfter => Config.SuspectAfter(_nodes.Count);
+
     private ViewConfig Config =>
         new(Faults.Heartbeat ?? Faults.DetectionTime / HeartbeatsUntilLost, Faults.DetectionTime);
 

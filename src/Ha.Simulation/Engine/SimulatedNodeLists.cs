@@ -20,7 +20,7 @@ public sealed class SimulatedNodeLists(EmbeddedNetwork network, Action<TimeSpan,
             node => node.NodeId).ToValueList();
 
     /// <summary>Returns the port through which a host's daemon reads and replaces its list.</summary>
-    public IEngineMembers PortOf(uint host) => new Port(this, host);
+    public IEngineMembers PortOf(uint host) => new Port(this, network, host);
 
     /// <summary>Writes a host's list, as <c>ha cluster make</c> and <c>ha cluster join</c> do.</summary>
     public void Write(uint host, MemberList list)
@@ -52,9 +52,11 @@ public sealed class SimulatedNodeLists(EmbeddedNetwork network, Action<TimeSpan,
         }
     });
 
-    private sealed class Port(SimulatedNodeLists lists, uint host) : IEngineMembers
+    private sealed class Port(SimulatedNodeLists lists, EmbeddedNetwork network, uint host) : IEngineMembers
     {
         public MemberList? Members => lists._lists.GetValueOrDefault(host);
+
+        public TimeSpan SuspectAfter => network.SuspectAfter;
 
         public void Adopt(MemberList committed) => lists.Adopt(host, committed);
     }
