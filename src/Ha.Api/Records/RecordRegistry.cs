@@ -55,6 +55,14 @@ internal static class RecordRegistry
         {
             IsReadable = text => PendingPowerOn.Parse(text) is not null,
         },
+        Option(WrongDevice.Prefix + "*", "fencing", "until the device reports the node as on") with
+        {
+            IsReadable = text => WrongDevice.Parse(text) is not null,
+        },
+        Option(AdminEpoch.Option, "'ha takeover'", Permanent) with
+        {
+            IsReadable = text => AdminEpoch.Parse(text) is not null,
+        },
         Option(ConditionRecord.Prefix + "*", "the coordinator", "until the condition ends") with
         {
             IsReadable = text => ConditionRecord.Parse(text) is not null,
