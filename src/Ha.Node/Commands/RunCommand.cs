@@ -59,7 +59,7 @@ internal static class RunCommand
         var name = path ?? NodeFile.DefaultPath;
         if (path is null && !File.Exists(name))
         {
-            return (ExitCode.Ok, defaults);
+            return (ExitCode.Ok, NodeName.Resolve(defaults));
         }
 
         var (bytes, error) = ClusterFileInput.ReadBytes(name);

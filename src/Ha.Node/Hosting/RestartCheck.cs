@@ -16,7 +16,8 @@ internal static class RestartCheck
     {
         var (bytes, unreadable) = ClusterFileInput.ReadBytes(nodeFile);
         var (settings, diagnostics) = bytes is null
-            ? (new NodeSettings(), []) : NodeFile.Read(Path.GetFileName(nodeFile), bytes, new NodeSettings());
+            ? (NodeName.Resolve(new NodeSettings()), [])
+            : NodeFile.Read(Path.GetFileName(nodeFile), bytes, new NodeSettings());
         return bytes is null && File.Exists(nodeFile) ? unreadable
             : settings is null ? $"{nodeFile} has an error ({diagnostics.First(one => one.Severity == Hocon.Severity.Error)})"
             : settings.Watchdog is { } device && !File.Exists(device) ? $"the watchdog device {device} does not exist"

@@ -17,7 +17,7 @@ internal static class NodeFile
 
     private static readonly Key[] s_keys =
     [
-        new("name", "This node's name, as in nodes.conf or corosync.conf",
+        new("name", "This node's name, as in nodes.conf or corosync.conf. Without this key, the node is found there by its key and its address, so the host name may change",
             "the host's name", Kind.Name,
             (settings, value) => settings with { Name = value }),
         new("engine", "The cluster communication layer: embedded (built into ha) or corosync. auto selects corosync if /etc/corosync/corosync.conf exists",
@@ -156,6 +156,8 @@ internal static class NodeFile
             {
                 settings = ApplyField(settings, field, diagnostics);
             }
+
+            settings = root.Fields.Any(field => field.Name == "name") ? settings : NodeName.Resolve(settings);
         }
         else if (document.Root is { } other)
         {
