@@ -37,6 +37,12 @@ public sealed record NodePorts(
     /// <summary>The keys that sign and verify the log; null for corosync.</summary>
     public IMemberKeys? Keys { get; init; } = Link as IMemberKeys;
 
+    /// <summary>The machine and its boot; null if they are unknown, so that no copy of this host is detected.</summary>
+    public LocalHost? Host { get; init; } = Link.Host;
+
+    /// <summary>True to keep a record of the machine that each node is.</summary>
+    public bool RecordsHosts { get; init; } = Link.Host is not null;
+
     /// <summary>True if an earlier daemon may have left resources running since the host booted.</summary>
     public bool InheritsResources { get; init; }
 
@@ -112,6 +118,11 @@ public sealed class NodeActor : UntypedActor
         if (ports.Members is { } members)
         {
             Context.ActorOf(Props.Create(() => new MembershipActor(replica, members, incarnation)), "membership");
+        }
+
+        if (ports.RecordsHosts)
+        {
+            Context.ActorOf(Props.Create(() => new HostRecordActor(replica, incarnation)), "hosts");
         }
 
         if (ports.Probes is not null)

@@ -65,6 +65,9 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     public MemberList? Members => _members;
 
     /// <inheritdoc/>
+    public LocalHost? Host { get; init; }
+
+    /// <inheritdoc/>
     public TimeSpan DetectionTime => _list.LostAfter;
 
     /// <inheritdoc/>

@@ -11,7 +11,14 @@ public sealed partial class EmbeddedLink
     private readonly HashSet<uint> _listedBy = [];
 
     // Why the engine stays off until the daemon restarts, or null.
-    private string? _haltReason;
+    private volatile string? _haltReason;
+
+    /// <inheritdoc/>
+    public void Withdraw()
+    {
+        _haltReason = "this host is kept out of the cluster";
+        Add(new ViewInput.TimePassed(), int.MaxValue);
+    }
 
     private void ReloadNodeList(ViewState state)
     {

@@ -2,9 +2,11 @@ using Akka.Actor;
 using Akka.Event;
 using Ha.Actors;
 using Ha.Actors.Execution;
+using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
@@ -166,6 +168,7 @@ public sealed partial class SimulatedCluster : IDisposable
         {
             Record(name, "boots");
             host.Truth.PowerOn();
+            host.BootedAt = Scheduler.Now;
             host.Disk.Boot();
             host.WallClockJump = TimeSpan.Zero;
         }
@@ -248,6 +251,9 @@ public sealed partial class SimulatedCluster : IDisposable
             MayBatchProbes = _ => Knobs.BatchesProbes,
             InheritsResources = host.Truth.Started.MayRunAny,
             Started = host.Truth.Definitions,
+            Host = new LocalHost(
+                HostIdentity.Of($"{name} {host.Truth.Boots}", host.Hardware.Uuid, host.Hardware.Cards),
+                () => Scheduler.Now - host.BootedAt),
             Members = (Network as EmbeddedNetwork)?.Lists?.PortOf(host.Number),
             Keys = new SimulatedKeys(isRestricted: (Network as EmbeddedNetwork)?.Restricted == name),
             Watchdog = WatchdogTimeout is { } time ? WatchdogOf(host, time) : null,

@@ -27,6 +27,12 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// incarnation.</summary>
     public int Incarnation { get; internal set; }
 
+    /// <summary>What identifies the machine. A change shows at the next start of the daemon.</summary>
+    public SimulatedHardware Hardware { get; set; } = new($"uuid of {name}", [$"card of {name}"]);
+
+    /// <summary>When the host was last powered on.</summary>
+    public TimeSpan BootedAt { get; internal set; }
+
     /// <summary>The running daemon; null if there is none.</summary>
     public SimulatedDaemon? Daemon { get; internal set; }
 

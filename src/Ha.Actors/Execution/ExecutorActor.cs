@@ -74,7 +74,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     public ExecutorActor(IActorRef replica, NodePorts ports)
     {
         _results = new PendingResults(
-            replica, s_changeDeadline, () => _view, () => Incarnation, () => ++_serial, ports.MayBatchProbes);
+            replica, s_changeDeadline, () => _view, () => RequestPrefix, () => ++_serial, ports.MayBatchProbes);
         _replica = replica;
         _ports = ports;
         _self = ports.Config.Self;
@@ -84,9 +84,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The incarnation that this node reports: the daemon's ID and a counter that increases whenever the node
-    /// has acted without recording it in the log.</summary>
-    private string Incarnation => $"{_ports.Config.Incarnation}.{_generation}";
+    /// <summary>The incarnation that this node reports: the daemon's ID, a counter that increases whenever the node
+    /// has acted without recording it in the log, and the host's identity.</summary>
+    private string Incarnation => _ports.Host is { } host ? $"{RequestPrefix}.{host.Identity.Text}" : RequestPrefix;
+
+    private string RequestPrefix => $"{_ports.Config.Incarnation}.{_generation}";
 
     private long Now => _view?.Seconds(Context.Now, Context.WallClock) ?? Context.WallClock.ToUnixTimeSeconds();
 
@@ -310,7 +312,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             .Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal)
             .ToValueList();
-        _reportId = $"{Incarnation}-report-{active.Number}-{++_serial}";
+        _reportId = $"{RequestPrefix}-report-{active.Number}-{++_serial}";
         _replica.Tell(new ReplicaMessage.Propose(
             _reportId, _self, new CibChange.ReportNode(_self, Incarnation, doing, _view.Cib.Status.Sequence, Now),
             s_changeDeadline)

@@ -129,6 +129,7 @@ public sealed partial class ExecutorActor
         var probes = unseen
             .Select(pair => DefinitionRules.ProbeOf(_self, pair.Key, pair.Value, ++_serial, view.CommitIndex));
         var change = new CibChange.RecordIntent($"T{view.CommitIndex}", probes.ToValueList(), Now);
-        _replica.Tell(new ReplicaMessage.Propose($"{Incarnation}-probes-{_serial}", _self, change, s_changeDeadline));
+        _replica.Tell(new ReplicaMessage.Propose(
+            $"{RequestPrefix}-probes-{_serial}", _self, change, s_changeDeadline));
     }
 }

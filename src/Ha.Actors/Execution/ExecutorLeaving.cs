@@ -59,7 +59,7 @@ public sealed partial class ExecutorActor
         }
 
         void Propose(CibChange change) => _replica.Tell(new ReplicaMessage.Propose(
-            $"{Incarnation}-leave-{++_serial}", _self, change, s_leaveDeadline));
+            $"{RequestPrefix}-leave-{++_serial}", _self, change, s_leaveDeadline));
     }
 
     /// <summary>Stops this node's resources without the coordinator, if quorum loss or a stop request requires it. The
@@ -80,7 +80,7 @@ public sealed partial class ExecutorActor
             _recurring.Cancel(_ => true);
         }
 
-        _localCib = MustHandOver ? LocalStopRules.WithAllStopping(_localCib) : _localCib;
+        _localCib = MustHandOver || _view.IsKeptOut ? LocalStopRules.WithAllStopping(_localCib) : _localCib;
 
         // Skip planning if the state and the time are unchanged: the plan would contain the same stops, which are
         // already running.
@@ -136,7 +136,8 @@ public sealed partial class ExecutorActor
             return $"Stopping this node's resources without waiting for the coordinator (DC), because {(_stopReason == LeavingReason ? "ha is stopping on this node and no coordinator is available" : _stopReason)}.";
         }
 
-        return MustHandOver
+        return _view!.IsKeptOut ? "This host is kept out of the cluster as a duplicate. Stopping its resources."
+            : MustHandOver
             ? "This node cannot write the cluster state (CIB) to disk. Stopping its resources, so that other nodes can start them without fencing it."
             : "This node has no quorum. Stopping or demoting its resources as no-quorum-policy requires.";
     }
@@ -154,6 +155,12 @@ public sealed partial class ExecutorActor
         if (_stopReason.Length > 0)
         {
             return true;
+        }
+
+        // A copy must not run the stops of the original's resources, which could act on a shared address or disk.
+        if (view.IsKeptOut)
+        {
+            return _wasActive || _ports.InheritsResources;
         }
 
         if (view.IsActive || !(LocalStopRules.MustStop(view.Cib) || MustHandOver))

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using Ha.Actors.Membership;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
@@ -42,6 +43,9 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     public IReadOnlyCollection<IPAddress> RingAddresses => _ringAddresses;
 
     /// <inheritdoc/>
+    public LocalHost? Host { get; init; }
+
+    /// <inheritdoc/>
     public TimeSpan DetectionTime => _configuration?.DetectionTime ?? TimeSpan.Zero;
 
     /// <inheritdoc/>
@@ -52,6 +56,9 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
         _thread = new Thread(Loop) { IsBackground = true, Name = "corosync" };
         _thread.Start();
     }
+
+    /// <inheritdoc/>
+    public void Withdraw() => _stopping.Set();
 
     /// <inheritdoc/>
     public void Stop()

@@ -1,4 +1,5 @@
 using System.Net;
+using Ha.Actors.Membership;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Messaging;
@@ -7,6 +8,9 @@ namespace Ha.Actors.Messaging;
 /// embedded engine, corosync and the simulator.</summary>
 public interface IClusterLink
 {
+    /// <summary>The host at this end of the link; null if it is unknown.</summary>
+    LocalHost? Host => null;
+
     /// <summary>The known addresses that the nodes' engines use.</summary>
     IReadOnlyCollection<IPAddress> RingAddresses => [];
 
@@ -24,6 +28,11 @@ public interface IClusterLink
     /// <param name="silentAfter">The <see cref="PeerSilence.SilentAfter"/> from before the devices were asked.</param>
     /// <param name="devices">The devices, joined with "+".</param>
     void ReportPoweredOff(string node, long silentAfter, string devices)
+    {
+    }
+
+    /// <summary>Leaves the group, and does not connect again. Never blocks.</summary>
+    void Withdraw()
     {
     }
 

@@ -13,7 +13,8 @@ public abstract record ClusterMessage
     /// <summary>A node's replication state. Every member sends it when the view changes or a new epoch is
     /// needed.</summary>
     /// <param name="View">The key of the view that the status applies to.</param>
-    /// <param name="Incarnation">The random ID of this run of the sender's daemon.</param>
+    /// <param name="Incarnation">The random ID of this run of the sender's daemon. On the wire, it is the text of an
+    /// <see cref="Membership.Applicant"/>.</param>
     /// <param name="ClusterId">The cluster's ID; empty if the sender has never promised an epoch.</param>
     /// <param name="Promised">The highest epoch that the sender has promised.</param>
     /// <param name="Log">The end of the sender's log.</param>
@@ -91,7 +92,7 @@ public abstract record ClusterMessage
     public sealed record Digest(string View, long Epoch, long Index, string Value) : ClusterMessage;
 
     /// <summary>A message that a node sends to check that the engine still delivers its own messages back to
-    /// it.</summary>
+    /// it. The number is its monotonic clock in milliseconds, or a counter in release 1.0.</summary>
     public sealed record Echo(long Number) : ClusterMessage;
 
     /// <summary>A best-effort message to the daemon on one node. It is not written to the log.</summary>

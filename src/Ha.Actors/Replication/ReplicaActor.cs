@@ -61,7 +61,6 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     /// <summary>The number of message parts that this node has sent and the engine has not delivered back yet.
     /// Invariant: it is between 0 and <see cref="SendWindow"/>.</summary>
     private int _inFlight;
-    private long _echo;
     private TimeSpan _echoedAt;
     /// <summary>The time when the engine last delivered one of this node's own messages or reported a membership
     /// change.</summary>
@@ -111,6 +110,11 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 break;
             case ReplicaMessage.SendDirect or ReplicaMessage.SendHeartbeat or Internal.AckHeartbeats:
                 SendBestEffort(message);
+                break;
+            case KeptOut refused:
+                OnEngine(new LinkEvent.Lost(refused.Reason));
+                break;
+            case LinkEvent when _isKeptOut:
                 break;
             case LinkEvent.Delivered delivered:
                 Deliver(delivered);
@@ -342,7 +346,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
 
     private void Dispatch(LinkMember sender, ClusterMessage? message, bool isFollowed)
     {
-        switch (message)
+        switch (Admits(sender, message) ? message : null)
         {
             case ClusterMessage.DirectMessage direct:
                 OnDirectMessage(direct, sender.NodeId);
@@ -355,8 +359,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             case ClusterMessage.HeartbeatAck ack:
                 _heartbeats.OnAck(_state, sender.NodeId, ack);
                 break;
-            default:
-                Step(new ReplicaInput.Received(sender, message, isFollowed));
+            case var other:
+                Step(new ReplicaInput.Received(sender, other, isFollowed));
                 break;
         }
     }
@@ -392,7 +396,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         switch (effect)
         {
             case ReplicaEffect.Send send:
-                Batch.Send(send.Message);
+                SendIfAdmitted(send.Message);
                 break;
             case ReplicaEffect.Write write:
                 _writes.Enqueue(write.Target);
@@ -434,10 +438,10 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
     }
 
     private ReplicaView ViewOf(ReplicaState state) => new(
-        _config.Self, state.Log.Cib, state.Epoch, state.Log.CommitIndex,
-        state.Members.Select(member => state.NameOf(member.NodeId)).Distinct(StringComparer.Ordinal)
-            .Order(StringComparer.Ordinal).ToValueList())
+        _config.Self, state.Log.Cib, state.Epoch, state.Log.CommitIndex, LinkMembersOf(state))
     {
+        IsKeptOut = _isKeptOut,
+        Duplicates = _duplicates,
         Clock = state.Clock,
         EngineNodes = state.Nodes,
         DetectionTime = ports.Link.DetectionTime,

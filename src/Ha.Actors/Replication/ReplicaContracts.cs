@@ -96,6 +96,13 @@ public sealed record ReplicaView(
     /// no epoch was active. A record with the ID of a request in the CIB supersedes that request.</summary>
     public ValueList<FencingRecord> UnloggedFencing { get; init; } = [];
 
+    /// <summary>True if this host is a duplicate of its node, and has left the cluster until its daemon
+    /// restarts.</summary>
+    public bool IsKeptOut { get; init; }
+
+    /// <summary>The last host that this daemon has kept out, by the name of the node that it claimed to be.</summary>
+    public ValueMap<DuplicateHost> Duplicates { get; init; }
+
     /// <summary>True if this node is in an active epoch.</summary>
     public bool IsActive => Epoch is EpochState.Active;
 

@@ -44,7 +44,7 @@ public sealed partial class ReplicaActor
             _inFlight = state.IsSilent ? 0 : _inFlight;
             if (_unsent.Count == 0)
             {
-                Enqueue(new ClusterMessage.Echo(++_echo));
+                Enqueue(new ClusterMessage.Echo((long)Context.Now.TotalMilliseconds));
             }
         }
     }

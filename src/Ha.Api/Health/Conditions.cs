@@ -35,6 +35,7 @@ internal static class Conditions
     // Likely causes come first, because the status keeps this order.
     private static readonly Func<HealthInput, IEnumerable<Condition>>[] s_sources =
     [
+        HostConditions.Of,
         FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, BalancerConditions.Of,
         ServiceConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of, ClockConditions.Of,

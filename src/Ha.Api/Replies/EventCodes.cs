@@ -6,6 +6,7 @@ internal static class EventCodes
     public const string NodeJoined = "node-joined";
     public const string NodeLost = "node-lost";
     public const string NodeLeft = "node-left";
+    public const string NodeRebooted = "node-rebooted";
     public const string NodeFenced = "node-fenced";
     public const string NodeConfirmedOff = "node-confirmed-off";
     public const string ClusterRestarted = "cluster-restarted";

@@ -112,7 +112,7 @@ public sealed record NodeState
         .Select(pair => pair.Name);
 
     /// <summary>The random ID of the daemon's current run, followed by a counter that increases when the node has
-    /// stopped resources on its own. Empty if unknown.</summary>
+    /// stopped resources on its own, and by a <see cref="Records.HostIdentity"/>. Empty if unknown.</summary>
     public string Incarnation { get; init; } = "";
 
     /// <summary>True if this remote node has been fenced since its last connection.</summary>

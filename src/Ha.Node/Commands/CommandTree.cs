@@ -45,7 +45,8 @@ internal static class CommandTree
         ClusterCommands.AddTo(root);
         NodeCommands.AddTo(
             root, MembershipCommands.Add(), MembershipCommands.Remove(), MembershipCommands.Replace(),
-            AddressCommand.Create(), MembershipCommands.Tokens(), MembershipCommands.Revoke());
+            ConfirmHostCommand.Create(), AddressCommand.Create(), MembershipCommands.Tokens(),
+            MembershipCommands.Revoke());
         DatabaseCommands.AddTo(root);
         BalancerCommands.AddTo(root);
         ConditionCommands.AddTo(root);

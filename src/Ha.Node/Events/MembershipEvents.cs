@@ -1,10 +1,11 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Node.Events;
 
-/// <summary>A node that has joined, was lost or has restarted its daemon.</summary>
+/// <summary>A node that has joined, was lost, has rebooted or has restarted its daemon.</summary>
 internal sealed record MembershipEvent(string Node, string Text, string? Code = null);
 
 /// <summary>Derives node join and loss events by comparing the members of consecutive epochs.</summary>
@@ -25,6 +26,12 @@ internal sealed class MembershipEvents
     // The incarnations of the daemons in the last epoch. The CIB has them with a suffix, and empty after a shutdown.
     private Dictionary<string, string> _daemons = [];
 
+    // The boot in each node's last report, unless the node has shut down or been fenced since.
+    private readonly Dictionary<string, string> _boots = new(StringComparer.Ordinal);
+
+    // The members with a new daemon, whose report will show whether their host has rebooted.
+    private readonly HashSet<string> _restarted = new(StringComparer.Ordinal);
+
     // The log index of the last processed change.
     private long _index = -1;
 
@@ -37,8 +44,17 @@ internal sealed class MembershipEvents
             return;
         }
 
+        _boots.Clear();
+        foreach (var node in changes.Any(one => one.Change is CibChange.StartEpoch or CibChange.ReportNode)
+            ? before.Nodes : [])
+        {
+            NoteBoot(node.Name, node.Incarnation);
+        }
+
         if (changes[0].Index != _index + 1)
         {
+            _restarted.Clear();
+
             // Leave out nodes whose join state is "pending". Such a host is an engine member but not in the epoch:
             // either its daemon has exited, or it has not yet reported to the coordinator. Keep them if no daemon is up
             // at all.
@@ -89,6 +105,12 @@ internal sealed class MembershipEvents
         if (change is CibChange.LeaveNode leave)
         {
             _left.Add(leave.Node);
+            _boots.Remove(leave.Node);
+        }
+
+        if (change is CibChange.ReportNode report)
+        {
+            return OfReport(report);
         }
 
         if (change is not CibChange.StartEpoch start)
@@ -113,13 +135,38 @@ internal sealed class MembershipEvents
     }
 
     // If the quorum depended on a daemon, no epoch shows its absence, and only its new incarnation shows the restart.
-    private IEnumerable<MembershipEvent> Restarts(CibChange.StartEpoch start, List<string> before)
+    private List<MembershipEvent> Restarts(CibChange.StartEpoch start, List<string> before)
     {
         var started = start.Members.Where(member => _daemons.GetValueOrDefault(member.Node)
             ?.StartsWith(member.Incarnation, StringComparison.Ordinal) is not true).Select(one => one.Node).ToList();
-        return _daemons.Count > 0 && started.Count == start.Members.Count
-            ? [new MembershipEvent("", MembershipText.Restarted, EventCodes.ClusterRestarted)]
-            : [.. started.Where(node => before.Contains(node) && _daemons.ContainsKey(node))
-                .Select(node => new MembershipEvent(node, $"the ha daemon on {node} restarted"))];
+        if (_daemons.Count > 0 && started.Count == start.Members.Count)
+        {
+            return [new MembershipEvent("", MembershipText.Restarted, EventCodes.ClusterRestarted)];
+        }
+
+        var restarted = started.FindAll(node => before.Contains(node) && _daemons.ContainsKey(node));
+        _restarted.UnionWith(restarted.Where(_boots.ContainsKey));
+        return [.. restarted.Where(node => !_boots.ContainsKey(node)).Select(DaemonRestarted)];
     }
+
+    private List<MembershipEvent> OfReport(CibChange.ReportNode report)
+    {
+        var (node, earlier) = (report.Node, _boots.GetValueOrDefault(report.Node));
+        var hasRestarted = _restarted.Remove(node);
+        NoteBoot(node, report.Incarnation);
+        return earlier is not null && _boots.GetValueOrDefault(node, earlier) != earlier
+            ? [new MembershipEvent(node, $"{node} rebooted without a clean shutdown", EventCodes.NodeRebooted)]
+            : hasRestarted ? [DaemonRestarted(node)] : [];
+    }
+
+    private void NoteBoot(string node, string incarnation)
+    {
+        _boots.Remove(node);
+        if (HostIdentity.In(incarnation) is { } host)
+        {
+            _boots.Add(node, host.Boot);
+        }
+    }
+
+    private static MembershipEvent DaemonRestarted(string node) => new(node, $"the ha daemon on {node} restarted");
 }

@@ -19,6 +19,7 @@ internal static class EngineChoice
         NodeSettings settings, INodeGateway node, Action<LogLevel, string> log) => settings.IsEmbedded
         ? new EmbeddedLink(settings.Name, FilesOf(settings, node, log))
         {
+            Host = ThisHost.Of(settings),
             OnWarning = text => log(LogLevel.WarningLevel, text),
             OnView = text =>
             {
@@ -27,7 +28,7 @@ internal static class EngineChoice
             },
             OnRequest = node.HostService is { } hosts ? hosts.FromPeer : null,
         }
-        : new CorosyncLink(Group, settings.Name, settings.AllowPlaintextRing);
+        : new CorosyncLink(Group, settings.Name, settings.AllowPlaintextRing) { Host = ThisHost.Of(settings) };
 
     private static EngineFiles FilesOf(NodeSettings settings, INodeGateway node, Action<LogLevel, string> log) =>
         new(settings.NodesFile, settings.KeyFile, NodeKeyFile.PathOf(settings), EngineFiles.InvitationsOf(settings))

@@ -34,6 +34,9 @@ public sealed class SimulatedLink : IClusterLink
     }
 
     /// <inheritdoc/>
+    public void Withdraw() => Stop();
+
+    /// <inheritdoc/>
     public void Stop()
     {
         _onEvent = null;

@@ -113,6 +113,10 @@ public sealed class SimulatedDisk(SimulatedScheduler scheduler, Random random, s
         return () => (_snapshot, _entries, Meta) = saved;
     }
 
+    /// <summary>Replaces the contents with those of another disk.</summary>
+    public void CopyFrom(SimulatedDisk other) =>
+        (_snapshot, _entries, Meta) = (other._snapshot, other._entries, other.Meta);
+
     /// <summary>Returns what opening the store would find, without changing anything.</summary>
     public LogOpening Peek()
     {

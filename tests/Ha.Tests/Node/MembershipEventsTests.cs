@@ -2,6 +2,7 @@ using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
@@ -33,6 +34,27 @@ public sealed class MembershipEventsTests
         Assert.Equal(
             ["", "the ha daemon on n2 restarted", "the ha daemon on n1 restarted", MembershipText.Restarted],
             [After("a", "b"), After("a", "c"), After("d", "c"), After("e", "f")]);
+    }
+
+    [Theory]
+    [InlineData("first", "the ha daemon on n2 restarted")]
+    [InlineData("second", "n2 rebooted without a clean shutdown")]
+    public void The_report_of_a_new_daemon_shows_whether_its_host_has_rebooted(string boot, string expected)
+    {
+        static CibChange Report(string daemon, string boot) => new CibChange.ReportNode(
+            "n2", $"{daemon}.0.{HostIdentity.Of(boot, "", []).Text}", [], 0, 1);
+        static CibChange Start(string daemon) =>
+            Epoch() with { Members = [new EpochMember("n1", "a"), new EpochMember("n2", daemon)] };
+        var (events, cib, told) = (new MembershipEvents(), Cib.Empty, new List<string>());
+        CibChange[] changes = [Start("b"), Report("b", "first"), Start("c"), Report("c", boot), Report("c", boot)];
+        foreach (var (index, change) in changes.Index())
+        {
+            events.Begin(cib.Status, [new CommittedChange(1, index + 1, "", "", change, "")]);
+            told.AddRange(events.Of(change).Select(news => news.Text));
+            cib = CibChanges.Apply(cib, change).Cib;
+        }
+
+        Assert.Equal([expected], told);
     }
 
     private static CibChange.StartEpoch Epoch(params string[] nodes) => new(
