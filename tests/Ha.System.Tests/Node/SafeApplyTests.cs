@@ -27,6 +27,34 @@ public sealed class SafeApplyTests : IAsyncLifetime
         Assert.EndsWith("\nApplied revision 3: 1 changed, 1 removed.\n", output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "", ExitCode.Refused)]
+    [InlineData("", "--json", ExitCode.Refused)]
+    [InlineData("", "--remove a", ExitCode.Refused)]
+    [InlineData("", "--dry-run", ExitCode.Ok)]
+    [InlineData("", "--remove c", ExitCode.Ok)]
+    [InlineData("", "--yes", ExitCode.Ok)]
+    [InlineData("cluster.properties.confirm-removals = false", "", ExitCode.Ok)]
+    public async Task In_a_new_cluster_a_script_must_confirm_a_removal(string more, string flags, int expected)
+    {
+        await Run("apply", Write("a.conf", WithC));
+        var record = RemovalConfirmation.ForNewCluster(Cib.Empty, _node.Proposed[^1].Change)!;
+        _node.Become(CibChanges.Apply(_node.View.Cib, record).Cib);
+        var (code, _, _) = await Run(
+            ["apply", Write("a.conf", $"{TestNode.Configuration}\n{more}"), .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
+        Assert.Equal(expected, code);
+        Assert.Equal(expected == ExitCode.Ok && flags != "--dry-run" ? 3 : 2, _node.View.Cib.Revision);
+    }
+
+    [Fact]
+    public async Task An_older_cluster_can_demand_the_confirmation_in_its_file()
+    {
+        await Run("apply", Write("a.conf", WithC + "cluster.properties.confirm-removals = true"));
+        var (code, _, error) = await Run("rollback", "1");
+        Assert.Equal(ExitCode.Refused, code);
+        Assert.Contains("add --remove c, or --yes", error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_log_position_is_shown_only_on_request()
     {

@@ -23,7 +23,7 @@ internal sealed class ChangeFlags
 
     public Option<string[]> Remove { get; } = new("--remove")
     {
-        Description = "Allow the removal of this protected resource (repeatable)",
+        Description = "Confirm the removal of this resource, even if it is protected (repeatable)",
         HelpName = "RESOURCE",
     };
 

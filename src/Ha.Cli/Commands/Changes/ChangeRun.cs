@@ -101,7 +101,10 @@ internal static class ChangeRun
 
         if (change is CibChange.SetConfiguration set)
         {
-            var review = new ConfigurationReview(call, request.IsDryRun, request.IsForced, file);
+            var review = new ConfigurationReview(call, request.IsDryRun, request.IsForced, file)
+            {
+                Removable = parsed.GetValue(flags.Remove) ?? [],
+            };
             var (reviewed, code) = await review.Run(client, state, cib, set, now, cancel);
             if (reviewed is null)
             {

@@ -17,11 +17,21 @@ namespace Ha.Cli.Commands.Changes;
 /// <param name="File">The path of the file being applied; null if the configuration does not come from a file.</param>
 internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool IsConfirmed, string? File)
 {
+    /// <summary>The resources that --remove names.</summary>
+    public IReadOnlyList<string> Removable { get; init; } = [];
+
     /// <summary>Reviews a valid change.</summary>
     /// <returns>The change to send; or null and the exit code, after a dry run or if the user declined.</returns>
     public async Task<(CibChange? Change, int Code)> Run(
         NodeClient client, CibReply state, Cib cib, CibChange.SetConfiguration set, long now, CancellationToken cancel)
     {
+        var unconfirmed = Call.Interactive || IsConfirmed
+            ? [] : RemovalConfirmation.Unconfirmed(cib.Configuration, set.Configuration, Removable);
+        if (unconfirmed.Count > 0 && !IsDryRun)
+        {
+            return (null, Call.Fail(ExitCode.Refused, RemovalConfirmation.Refusal(unconfirmed)));
+        }
+
         var mayAsk = Call.Interactive && !IsConfirmed;
         var isShown = !Call.Json && !Call.Quiet;
         var isEditedByTools = File is not null && cib.SourceText.Length == 0 && !cib.Configuration.Resources.IsEmpty;
@@ -55,6 +65,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
         }
 
         warnings.AddRange(UnfencingWarnings(cib, set.Configuration));
+        warnings.AddRange(RemovalConfirmation.DryRunWarnings(unconfirmed));
         if (IsDryRun)
         {
             Call.Print(change.Plan, ReplyJson.Default.PlanReply, plan => Heading(cib, plan) + PreviewText.Of(plan));

@@ -20,7 +20,7 @@ hacluster_secrets: {}
 hacluster_config: ""
 
 # Whether "ha apply" gets --yes. If it is false, the run fails where that command demands the flag.
-# Unprotected resources are stopped and deleted either way.
+# It demands the flag to delete a resource only if the cluster option confirm-removals is on.
 hacluster_apply_yes: true
 
 # For tasks_from: patch
