@@ -63,6 +63,10 @@ internal static class RecordRegistry
         {
             IsReadable = text => AdminEpoch.Parse(text) is not null,
         },
+        Option(HostRecord.Prefix + "*", "the membership", "until the node is removed") with
+        {
+            IsReadable = text => HostRecord.Parse(text) is not null,
+        },
         Option(ConditionRecord.Prefix + "*", "the coordinator", "until the condition ends") with
         {
             IsReadable = text => ConditionRecord.Parse(text) is not null,

@@ -45,6 +45,9 @@ public sealed class ConditionTests
         ["cluster-stopping"] = Commands("property stop-all-resources on; settle", "property stop-all-resources -"),
         ["cluster-maintenance"] = Option("maintenance-mode", "true"),
         ["node-down/n3"] = Commands("lose n3; settle", "join n3; settle"),
+        ["duplicate-host/n3"] = Host((record, now) => record with { Duplicate = new("n3", "", now, WasMember: false) }),
+        ["node-ran-twice/n3"] = Host((record, now) => record with { Duplicate = new("n3", "", now, WasMember: true) }),
+        ["host-restarting/n3"] = Host((record, now) => record with { Crashes = [now - 40, now - 20, now] }),
         ["node-drained/n3"] = Commands("attribute n3 standby on", "attribute n3 standby -"),
         ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
         ["pacemaker-running/n3"] = Attribute(NodeConditions.PacemakerAttribute, "true"),
@@ -219,6 +222,10 @@ public sealed class ConditionTests
     private static Case Wrong(string device) => new(
         world => world.Apply(new WrongDevice(device, "n3").Store()),
         world => world.Apply(new WrongDevice(device, "n3").Remove(world.Cib.Configuration)));
+
+    private static Case Host(Func<HostRecord, long, HostRecord> change) => new(
+        world => world.Apply(change(new HostRecord("n3", 3, "", 0, [], [], null), world.Now).Store(world.Cib.Configuration)),
+        world => world.Do("pass 1800"));
 
     private static Case File(string more) => new(world => world.Configure(more), world => world.Configure(""));
 
