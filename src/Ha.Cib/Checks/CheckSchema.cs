@@ -30,9 +30,11 @@ internal static class CheckSchema
     public static SchemaSection OfResource { get; } = new("resources.ID.check", "A request that shows whether the service works. A start ends when it passes, and repeated failures count as a failed monitor",
     [
         Of("enabled", ValueKind.Boolean, "true", "Whether to run the check"),
-        Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\", or a URL with an IP address"),
-        .. OfServer.Keys.Where(key => key.Name is "tcp" or "tls" or "host" or "status"),
-        Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; exit status 0 means success. It gets the environment variables HA_RESOURCE, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
+        Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\", or a URL with an IP address or localhost"),
+        .. OfServer.Keys.Where(key => key.Name is "tcp" or "tls" or "host"),
+        Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP check, such as [200, 300-399]; any other is then a failure. By default 200-399 pass, and 400-499 cause only a warning"),
+        Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; exit status 0 means success. An argument can be secret://NAME. "
+            + "It gets the environment variables HA_RESOURCE, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
         Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
         Of("address", ValueKind.Text, "", "Address to connect to; by default the service's virtual IP while the node has it, otherwise 127.0.0.1"),
         Of("port", ValueKind.Integer, "", "Port to connect to; for HTTP by default 80, or 443 with tls"),

@@ -77,7 +77,7 @@ public static class SchemaCatalog
         .. BlocksOf("meta", "Meta attributes, which control how the cluster manages the resource. Accepts the same keys as rsc-defaults"),
         .. BlocksOf("utilization", "How much of a node's capacity the resource needs, such as cpu = 2. See placement-strategy"),
         Object("check", "An HTTP request, a TCP connection or a script that shows whether the service works"),
-        new("same-files", ValueKind.List, "", "Files that should be the same on all nodes, by absolute path; at most 32. The status reports a difference"),
+        new("same-files", ValueKind.List, "", "Files, directories or patterns such as /etc/shop/*.conf that should be the same on all nodes; at most 32. The status reports a difference"),
         Object("limits", "Limits on the memory and the number of processes that the resource may use. Changes take effect at the resource's next start"),
         Object("op", "Operations, by action, such as monitor { interval = 10s }. To define an action twice, choose your own key for the second, "
             + "such as my-check { name = monitor, interval = 60s }. Each operation accepts the same keys as op-defaults"),
