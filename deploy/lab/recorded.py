@@ -145,8 +145,7 @@ class RecordedHa(Recorded):
                 f"constraints.colocation.{then}-with-{first} "
                 f"{{ rsc = {then}, with-rsc = {first}, score = INFINITY{role} }}"
             )
-        path = self.lab.put("n1", "cluster.conf", "\n".join(lines))
-        self.lab.on("n1", self.lab.program, "apply", "--quiet", "--yes", path)
+        self.lab.on("n1", self.lab.program, "apply", "--quiet", self.lab.put("n1", "cluster.conf", "\n".join(lines)))
 
     def standby(self, node: str, is_on: bool) -> None:
         self.lab.on("n1", self.lab.program, "node", "drain" if is_on else "undrain", node, "--yes")

@@ -33,7 +33,7 @@ class Ha:
     def configure(self, path=None):
         first = self.lab.hosts[0]
         wait("an epoch", lambda: (lambda now: now and now["coordinator"])(self.status(first)))
-        self.ha(first, "apply", "--yes", path or self.example())
+        self.ha(first, "apply", path or self.example())
 
     def example(self):
         path = os.path.join(self.lab.folder, "web.conf")

@@ -1,30 +1,20 @@
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 
 namespace Ha.Api;
 
 /// <summary>The cluster option <c>confirm-removals</c>, which keeps a script from deleting resources unasked.</summary>
-/// <remarks>Scripts for earlier releases rely on such deletions, so the option is on by default only in a cluster whose
-/// first configuration came with <see cref="Record"/>. A file that is applied by mistake cannot remove a
-/// record.</remarks>
+/// <remarks>Scripts for earlier releases rely on such deletions, so the option is off by default, and <c>ha init</c> sets
+/// it. It still holds for a new configuration that lacks it, which may be the wrong file.</remarks>
 internal static class RemovalConfirmation
 {
     public const string Option = "confirm-removals";
-
-    /// <summary>The cluster option with this cluster's default.</summary>
-    public const string Record = JsonRecords.Prefix + Option;
-
-    /// <summary>Returns the change that must precede the first configuration of a cluster; otherwise null.</summary>
-    public static CibChange? ForNewCluster(Cib cib, CibChange change) =>
-        change is CibChange.SetConfiguration && cib.Revision == 0 && cib.Configuration.Property(Record) is null
-            ? new CibChange.SetProperty(Record, "true", "") : null;
 
     /// <summary>Returns the primitives that a new configuration may delete only after a confirmation.</summary>
     /// <param name="present">The cluster's configuration.</param>
     /// <param name="next">The new configuration.</param>
     /// <param name="named">The resources, groups and clones whose removal the request confirms.</param>
     public static List<string> Unconfirmed(Configuration present, Configuration next, IReadOnlyList<string> named) =>
-        BooleanText.IsTrue(next.Property(Option) ?? present.Property(Option) ?? present.Property(Record))
+        BooleanText.IsTrue(next.Property(Option) ?? present.Property(Option))
             ? [.. ProtectedResources.Removed(present, next, named)] : [];
 
     public static IEnumerable<string> DryRunWarnings(List<string> ids) => ids.Count == 0 ? []

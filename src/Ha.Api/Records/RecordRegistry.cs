@@ -80,7 +80,6 @@ internal static class RecordRegistry
             IsReadable = text => Procedure.Parse(text) is not null,
         },
         Option(NewResources.Option, "the scheduler", "until the new resources have run") with { AffectsPlans = true },
-        Option(RemovalConfirmation.Record, "the first configuration", Permanent),
         Option(WebRecords.TokenPrefix + "*", "'ha token'", Permanent),
         Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
         Option(JsonRecords.Prefix + "*", "a later release", Permanent),

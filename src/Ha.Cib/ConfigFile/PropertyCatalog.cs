@@ -84,8 +84,8 @@ public static class PropertyCatalog
         new("stop-all-resources", ValueKind.Boolean, "false", "Whether to stop all resources"),
         new("stop-removed-resources", ValueKind.Boolean, "true", "Whether to stop resources that are removed from the configuration",
             Alias: "stop-orphan-resources"),
-        new("confirm-removals", ValueKind.Boolean, "", "Whether a command without a terminal needs --remove NAME or --yes to delete a resource. "
-            + "The default is true, except in a cluster that was first configured with ha 1.0 or earlier"),
+        new("confirm-removals", ValueKind.Boolean, "false",
+            "Whether a command without a terminal needs --remove NAME or --yes to delete a resource"),
         new("cancel-removed-actions", ValueKind.Boolean, "true",
             "Whether to cancel recurring operations that are removed from the configuration", Alias: "stop-orphan-actions"),
         new("start-failure-is-fatal", ValueKind.Boolean, "true", "Whether one failed start bans the resource from that node. If false, migration-threshold applies"),

@@ -207,7 +207,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
         ChangeOutcome? outcome = null;
         CibChange?[] records =
-            [RemovalConfirmation.ForNewCluster(before.Cib, change), NewResources.Record(before.Cib, change)];
+            [NewResources.Record(before.Cib, change)];
         foreach (var step in records.OfType<CibChange>().Concat(MemberRoles.Before(before.Cib, change)).Append(change))
         {
             outcome = outcome is null or ChangeOutcome.Ok

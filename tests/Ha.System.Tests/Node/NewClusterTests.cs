@@ -17,6 +17,8 @@ public sealed class NewClusterTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_script_deletes_a_resource_only_with_a_confirmation()
     {
+        await File.AppendAllTextAsync($"{_cluster.Root}/cluster.conf", "\ncluster.properties.confirm-removals = true\n");
+        await _cluster.Ok("n2", $"apply {_cluster.Root}/cluster.conf --no-agents --wait 2m");
         var path = $"{_cluster.Root}/empty.conf";
         await File.WriteAllTextAsync(path, "cluster { name = t, properties.fencing-enabled = false }");
         Assert.Equal(ExitCode.Refused, (await _cluster.Run("n2", $"apply {path} --no-agents")).Code);

@@ -35,11 +35,9 @@ public sealed class SafeApplyTests : IAsyncLifetime
     [InlineData("", "--remove c", ExitCode.Ok)]
     [InlineData("", "--yes", ExitCode.Ok)]
     [InlineData("cluster.properties.confirm-removals = false", "", ExitCode.Ok)]
-    public async Task In_a_new_cluster_a_script_must_confirm_a_removal(string more, string flags, int expected)
+    public async Task With_the_option_a_script_must_confirm_a_removal(string more, string flags, int expected)
     {
-        await Run("apply", Write("a.conf", WithC));
-        var record = RemovalConfirmation.ForNewCluster(Cib.Empty, _node.Proposed[^1].Change)!;
-        _node.Become(CibChanges.Apply(_node.View.Cib, record).Cib);
+        await Run("apply", Write("a.conf", WithC + "cluster.properties.confirm-removals = true"));
         var (code, _, _) = await Run(
             ["apply", Write("a.conf", $"{TestNode.Configuration}\n{more}"), .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         Assert.Equal(expected, code);
@@ -47,7 +45,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_older_cluster_can_demand_the_confirmation_in_its_file()
+    public async Task A_rollback_needs_the_confirmation_too()
     {
         await Run("apply", Write("a.conf", WithC + "cluster.properties.confirm-removals = true"));
         var (code, _, error) = await Run("rollback", "1");

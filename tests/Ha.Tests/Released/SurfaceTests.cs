@@ -19,6 +19,8 @@ public sealed class SurfaceOfAdef640Tests() : SurfaceTests("adef640");
 
 public sealed class SurfaceOfEee7e06Tests() : SurfaceTests("eee7e06");
 
+public sealed class SurfaceOf33feb6fTests() : SurfaceTests("33feb6f");
+
 /// <summary>This build has every item of a release's surface.txt. It may have more. Each test takes one section of the
 /// file and fails on any line that does not match the code, which includes a line that it cannot interpret.</summary>
 public abstract class SurfaceTests(string release)
@@ -181,10 +183,11 @@ public abstract class SurfaceTests(string release)
     [Fact]
     public void Every_key_of_nodes_conf_is_read()
     {
-        var (list, diagnostics) = NodesFile.Read("nodes.conf", """
+        const string Key = "QIZWiAg8iyp--wTUeJVIRPZbshNJobruk1uLeMZ_ka2G7FyKyImEGQsqTxyvbadOJxJCHwKhYJFeIpla1G822g";
+        var (list, diagnostics) = NodesFile.Read("nodes.conf", Encoding.UTF8.GetBytes($$"""
             revision = 7, port = 5491, heartbeat = 2s, lost-after = 9s, last-id = 8
-            nodes { a { id = 5, addresses = ["192.0.2.1"], votes = 3 } }
-            """u8.ToArray());
+            nodes { a { id = 5, addresses = ["192.0.2.1"], votes = 3, restricted = true, key = "{{Key}}" } }
+            """));
         Assert.Empty(diagnostics);
         var node = Assert.Single(list!.Nodes);
         (string Key, bool IsRead)[] keys =
@@ -197,6 +200,8 @@ public abstract class SurfaceTests(string release)
             ("nodes.NAME.id", node.Id == 5),
             ("nodes.NAME.addresses", $"{node.Addresses.Single()}" == "192.0.2.1"),
             ("nodes.NAME.votes", node.Votes == 3),
+            ("nodes.NAME.restricted", node.IsRestricted),
+            ("nodes.NAME.key", node.Key == Key),
         ];
         AssertPresent(Section(NodesKeys), keys.Where(one => one.IsRead).Select(one => one.Key));
     }
