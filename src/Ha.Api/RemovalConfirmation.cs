@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Api;
 
 /// <summary>The cluster option <c>confirm-removals</c>, which keeps a script from deleting resources unasked.</summary>
-/// <remarks>Scripts for earlier releases rely on such deletions, so the option is off by default, and <c>ha init</c> sets
-/// it. It still holds for a new configuration that lacks it, which may be the wrong file.</remarks>
+/// <remarks>Scripts for earlier releases rely on such deletions, so the option is off by default, and <c>ha init</c>
+/// sets it. It still holds for a new configuration that lacks it, which may be the wrong file.</remarks>
 internal static class RemovalConfirmation
 {
     public const string Option = "confirm-removals";

@@ -184,12 +184,14 @@ public abstract class SurfaceTests(string release)
     public void Every_key_of_nodes_conf_is_read()
     {
         const string Key = "QIZWiAg8iyp--wTUeJVIRPZbshNJobruk1uLeMZ_ka2G7FyKyImEGQsqTxyvbadOJxJCHwKhYJFeIpla1G822g";
+        const string OtherKey = "A-9xkbiGQ4stfFtsPDH4CI0G9KaZDc9_8oX4Hqzu55A3-fOBUlx5MCSXwc1m4ymPQDPEH8l2g7KXuazHUzH4rw";
         var (list, diagnostics) = NodesFile.Read("nodes.conf", Encoding.UTF8.GetBytes($$"""
             revision = 7, port = 5491, heartbeat = 2s, lost-after = 9s, last-id = 8
             nodes { a { id = 5, addresses = ["192.0.2.1"], votes = 3, restricted = true, key = "{{Key}}" } }
+            nodes.b { id = 6, addresses = ["192.0.2.2"], key = "{{OtherKey}}" }
             """));
         Assert.Empty(diagnostics);
-        var node = Assert.Single(list!.Nodes);
+        var node = list!.Nodes.Single(one => one.Name == "a");
         (string Key, bool IsRead)[] keys =
         [
             ("revision", list.Revision == 7),
