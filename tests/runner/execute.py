@@ -50,7 +50,9 @@ def _command(job: Job, trx: Path) -> list[str]:
     """Names the assembly and not the project, which saves a run of MSBuild for each job."""
     project = job.suite.project
     command = ["dotnet", "test", f"tests/{project}/bin/Debug/net10.0/{project}.dll", "--nologo"]
-    command += ["--logger", f"trx;LogFileName={trx}", "--results-directory", str(trx.parent), "--filter", job.filter]
+    command += ["--logger", f"trx;LogFileName={trx}", "--results-directory", str(trx.parent)]
+    if job.filter:
+        command += ["--filter", job.filter]
     if project in SIMULATION_PROJECTS:
         command += ["--settings", "tests/Ha.Simulation.Tests/simulation.runsettings"]
     return [*command, "--", f"xUnit.MaxParallelThreads={job.threads}"] if job.threads else command
