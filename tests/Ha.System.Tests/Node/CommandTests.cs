@@ -97,7 +97,8 @@ public sealed class CommandTests : IAsyncLifetime
         {
             await DryRunOnEmbeddedEngine(path);
         }
-        else if (path.Split(' ')[0] is "cluster" or "secret" or "token" || path is "node replace" or "node set-address")
+        else if (path.Split(' ')[0] is "cluster" or "secret" or "token"
+            || path is "node replace" or "node set-address" or "node confirm-host")
         {
             // These need real daemons or a host's files; see ClusterLifecycleTests.
             Assert.Equal(!path.Contains(" list"), Find(path).Options.Any(option => option.Name == "--dry-run"));
