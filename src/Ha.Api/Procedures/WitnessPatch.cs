@@ -1,4 +1,3 @@
-using Ha.Actors.Replication;
 using Ha.Api.Health;
 using Ha.Api.Records;
 using Ha.Api.Replies;
@@ -18,26 +17,17 @@ namespace Ha.Api.Procedures;
 /// </remarks>
 internal static class WitnessPatch
 {
-    /// <summary>The attribute of a node whose daemon acts on a witness's requests.</summary>
-    /// <remarks>A feature level would lock release 1.0 out of an upgraded cluster, although it can read all of this
-    /// state.</remarks>
-    public const string SupportAttribute = "#ha-patches-witnesses";
-
     /// <summary>The longest time limit of a witness's patch, which is twice the default.</summary>
     public const long MaxSeconds = 2 * 3600;
 
     public static bool IsRestricted(Cib cib, string node) =>
         MemberList.Of(cib.Configuration)?.Find(node) is { IsRestricted: true };
 
-    /// <summary>Returns the change that publishes <see cref="SupportAttribute"/>, or null if none is due.</summary>
-    public static CibChange? PendingSupport(ReplicaView view) => view.EngineNodes.Any(node => node.IsRestricted)
-        ? NodeBuild.Pending(view, SupportAttribute, "true") : null;
-
     /// <summary>Returns why a witness cannot be patched yet, or null. Any other node can become the leader or the
     /// driver, and one of an earlier release would ignore the requests.</summary>
     public static string? WhyUnsupported(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
-        node.IsProcessUp == true && node.Attributes.FindFirst(NodeBuild.RestartAttribute) is not null
-        && node.Attributes.FindFirst(SupportAttribute) is null && !IsRestricted(cib, node.Name)) is { Name: var name }
+        node.IsProcessUp == true && FeatureLevels.PublishedBy(node) < FeatureLevels.WitnessPatches
+        && !IsRestricted(cib, node.Name)) is { Name: var name }
         ? $"{name} runs a version of ha that cannot patch a witness. Upgrade {name} first, or install the witness's updates directly, while the cluster is HEALTHY and no other host is being patched."
         : null;
 

@@ -19,7 +19,7 @@ namespace Ha.Api.Records;
 internal static class FeatureLevels
 {
     /// <summary>The level of this release.</summary>
-    public const int Current = 3;
+    public const int Current = 4;
 
     /// <summary>The first level at which the coordinator records conditions.</summary>
     public const int Conditions = 3;
@@ -38,6 +38,12 @@ internal static class FeatureLevels
 
     /// <summary>The first level that applies a <see cref="ClockCorrection"/>.</summary>
     public const int CorrectedClock = 3;
+
+    /// <summary>The first level that resolves a secret in a check. A lower one passes the reference as text.</summary>
+    public const int CheckSecrets = 4;
+
+    /// <summary>The first level at which a daemon acts on a witness's <see cref="WitnessRequest"/>.</summary>
+    public const int WitnessPatches = 4;
 
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
@@ -71,6 +77,9 @@ internal static class FeatureLevels
         new("correcting the cluster clock", CorrectedClock, (change, _, _) =>
             change is CibChange.SetProperty { Name: ClockCorrection.Option, Value: not null }),
         new("checks of resources", Checks, Adds(configuration => CheckAttributes.Of(configuration).Keys)),
+        new("secrets in a check", CheckSecrets, Adds(configuration =>
+            configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
+                .Where(one => CommandSecrets.ReferencesOf(one).Any()).Select(one => one.Id))),
         new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
             .Where(one => one.Kind == RollingRestart.Kind.Name).Select(one => one.Id))),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
@@ -112,13 +121,7 @@ internal static class FeatureLevels
             }
         }
 
-        // Release 1.0 has the same level, but passes such a reference to the script as text.
-        var addsSecret = Adds(configuration => configuration.Resources.SelectMany(ResourceTree.Of)
-            .Concat(configuration.Templates).Where(one => CommandSecrets.ReferencesOf(one).Any())
-            .Select(one => one.Id));
-        return !NodeVersions.AreEqual(before.Status) && addsSecret(change, before, after)
-            ? "The nodes run different versions of ha, and an older one may not support secrets in a check. Finish the upgrade, and try again."
-            : null;
+        return null;
     }
 
     /// <summary>Returns true if probes use the compact log entries, which an older node could not decode.</summary>

@@ -60,7 +60,6 @@ internal static class NodeBuild
         Pending(view, ClusterTimeZone.Attribute, ClusterTimeZone.OfHost)
         ?? Pending(view, FeatureLevels.Attribute, $"{FeatureLevels.Current}")
         ?? PendingAnnouncement(view, version)
-        ?? WitnessPatch.PendingSupport(view)
         ?? Pending(view, RestartAttribute, "true")
         ?? FeatureLevels.PendingRise(view)
         ?? (view.IsCoordinator ? NewResources.PendingUpdate(view.Cib) : null);

@@ -88,7 +88,7 @@ internal static class RecordRegistry
         .. Attributes("the membership", NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute),
         .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
         .. Attributes("the web UI", NodeConditions.CertificateAttribute, WebRecords.UrlAttribute),
-        .. Attributes("'ha node patch'", WitnessRules.PatchRequestAttribute, WitnessPatch.SupportAttribute),
+        .. Attributes("'ha node patch'", WitnessRules.PatchRequestAttribute),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
         .. Attributes("a load balancer", "#balancer-*", "#replying-*"),
         .. Attributes("a virtual IP", "vip-note-*", "virtual-router-*"),

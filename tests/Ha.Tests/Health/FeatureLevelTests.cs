@@ -14,10 +14,10 @@ public sealed class FeatureLevelTests
     public FeatureLevelTests() =>
         _world.Do("transient n1 #ha-feature-level 3; transient n2 #ha-feature-level 3; transient n3 #ha-completes-restarts true");
 
-    [Theory, InlineData("1.0.0", true), InlineData("1.0.1", false)]
-    public void A_secret_in_a_check_waits_until_all_nodes_run_one_version(string version, bool isRefused)
+    [Theory, InlineData(3, true), InlineData(4, false)]
+    public void A_secret_in_a_check_waits_until_all_nodes_are_upgraded(int level, bool isRefused)
     {
-        _world.Do($"transient n1 #ha-version 1.0.1; transient n2 #ha-version 1.0.1; transient n3 #ha-version {version}; transient n3 #ha-feature-level 3");
+        _world.Do($"transient n1 #ha-feature-level 4; transient n2 #ha-feature-level 4; transient n3 #ha-feature-level {level}");
         var next = ClusterFileReader.ReadText("resources.a { agent = \"systemd:a\", check.command = [/a, \"secret://a\"] }")
             .Configuration!;
         var refusal = FeatureLevels.Refusal(

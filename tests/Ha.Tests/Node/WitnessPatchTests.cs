@@ -22,7 +22,7 @@ public sealed class WitnessPatchTests
     {
         _world.Do("attribute n3 standby on; settle; pass 60");
         _world.Set(MemberList.Option, "1 3; 1 n1 1 - 0 10.0.0.1; 2 n2 1 - 0 10.0.0.2; 3 n3 1 - 0 10.0.0.3 witness restricted");
-        _world.Do("transient n1 #ha-feature-level 3; settle");
+        _world.Do("transient n1 #ha-feature-level 4; settle");
     }
 
     private PatchLock? Held => PatchLock.Of(_world.Cib);
@@ -127,10 +127,9 @@ public sealed class WitnessPatchTests
     public void A_witness_may_not_patch_another_node_or_begin_while_a_node_has_an_earlier_release()
     {
         Assert.Equal(ExitCode.NotPermitted, Decide("n3", new(ProcedureRequest.Cancel, "node-patch/n2")).Code);
-        _world.Do("transient n2 #ha-completes-restarts true");
+        _world.Do("transient n2 #ha-feature-level 3");
         Assert.StartsWith("n2 runs a version", Decide("n3", new(ProcedureRequest.Start, "node-patch/n3")).Text, StringComparison.Ordinal);
-        _world.Apply(WitnessPatch.PendingSupport(Input("n2").View)!);
-        Assert.Null(WitnessPatch.PendingSupport(Input("n3").View));
+        _world.Do("transient n2 #ha-feature-level 4");
         Assert.NotNull(Decide("n3", new(ProcedureRequest.Start, "node-patch/n3")).Procedure);
     }
 
