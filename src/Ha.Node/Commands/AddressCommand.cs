@@ -119,6 +119,20 @@ internal static class AddressCommand
             ? $"Not all nodes can reach the new address of {node.Name}. {failed.Problem()} Correct the routes or the firewall, and repeat the command." : null;
     }
 
+    // A daemon refuses a request in its own name, but only after it has proven that it has the node's key.
+    private static async Task<bool> IsRunningElsewhere(MemberSession session)
+    {
+        var name = session.Settings.Name;
+        if (session.File.Nodes.Any(node => node.Name == name && node.Addresses.Any(LocalAddresses.All().Contains)))
+        {
+            return false;
+        }
+
+        var ping = new HostRequest(HostRequestKind.Ping);
+        return await new PeerClient(session.Settings).Ask([name], ping, session.Cancel)
+            is [{ State: HostAnswer.NotMember }];
+    }
+
     private static async Task<int> WriteFile(MemberSession session, List<EngineNode> changed)
     {
         var (call, settings) = (session.Call, session.Settings);
@@ -137,6 +151,14 @@ internal static class AddressCommand
         }
 
         var own = changed.Find(node => node.Name == settings.Name);
+        if (own is not null && await IsRunningElsewhere(session))
+        {
+            return call.Fail(
+                ExitCode.Refused,
+                $"Nothing was changed. Another host answers as {own.Name} at that node's address, so this host is a copy. With a new address, the running {own.Name} would lose contact and be fenced. "
+                + $"Power this host off. If it is to replace {own.Name}, shut the other host down first, and repeat the command.");
+        }
+
         var isAlone = answers.All(answer => answer.State == HostAnswer.Unreachable);
         var refusal = NodeListChecks.FirstErrorOfNew(next) is { Length: > 0 } error ? error
             : isNew && !isAlone && new PeerClient(settings).IsRestricted(settings.Name)

@@ -69,6 +69,25 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_copy_of_a_running_node_cannot_change_its_address()
+    {
+        var copy = Directory.CreateDirectory($"{_cluster.Root}/copy/etc").FullName;
+        foreach (var file in Directory.GetFiles($"{_cluster.Root}/n2/etc"))
+        {
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        }
+
+        var settings = await File.ReadAllTextAsync(_cluster.Config("copy"));
+        await File.WriteAllTextAsync(_cluster.Config("copy"), settings.Replace("/n2/", "/copy/", StringComparison.Ordinal));
+        var (code, reply) = await _cluster.Run("copy", "node set-address n2=127.0.0.22");
+        Assert.True(code == ExitCode.Refused && $"{reply}".Contains("is a copy", StringComparison.Ordinal), $"{reply}");
+        Assert.DoesNotContain("127.0.0.22", await File.ReadAllTextAsync($"{copy}/nodes.conf"), StringComparison.Ordinal);
+
+        _cluster.Kill("n2");
+        await _cluster.Ok("copy", "node set-address n2=127.0.0.22");
+    }
+
+    [Fact]
     public async Task An_interrupted_key_rotation_is_reported_until_it_is_repeated()
     {
         async Task<bool> IsReported() => (await _cluster.Ok("n1", "status"))["conditions"]!.AsArray()
