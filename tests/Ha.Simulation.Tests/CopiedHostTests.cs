@@ -123,6 +123,19 @@ public sealed class CopiedHostTests : IDisposable
     }
 
     [Fact]
+    public void Two_hosts_that_return_from_a_crash_with_new_cards_each_ask_for_a_confirmation()
+    {
+        Begin(2, isEmbedded: true, Fenced);
+        Cluster["n1"].Hardware = s_newCard;
+        Cluster["n2"].Hardware = new SimulatedHardware("uuid of n2", ["a third card"]);
+        Cluster.Hosts.ToList().ForEach(host => Cluster.PowerOff(host.Name));
+        Cluster.Hosts.ToList().ForEach(host => Cluster.Boot(host.Name));
+        _scene.Until(() => Cluster.Hosts.All(host => host.View is { IsKeptOut: true }));
+        Assert.All(Cluster.Hosts, host => Assert.Contains(
+            "run 'ha node confirm-host' here", ((EpochState.Inactive)host.View!.Epoch).Reason, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Another_machine_joins_only_after_a_confirmation()
     {
         Begin(3, isEmbedded: true, Fenced, copyJoins: true);

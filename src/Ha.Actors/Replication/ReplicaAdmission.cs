@@ -48,10 +48,7 @@ public sealed partial class ReplicaActor
         }
 
         // A cluster of one node has no peer that could tell a copy from the original, or fence either.
-        if (message is ClusterMessage.Adopted && state.Nodes.Count > 1 && OwnApplicant is { } self
-            && AdmissionRules.Decide(
-                CommitMachine.CibWithUncommitted(state), _config.Self, state.Local!.Value.NodeId, self, new())
-                is not Admission.Admitted and var refusal)
+        if (message is ClusterMessage.Adopted && state.Nodes.Count > 1 && OwnRefusal(state) is { } refusal)
         {
             StayOut(refusal);
         }
@@ -60,6 +57,10 @@ public sealed partial class ReplicaActor
             Batch.Send(message);
         }
     }
+
+    private Admission? OwnRefusal(ReplicaState state) => OwnApplicant is { } self && state.Local is { } local
+        && AdmissionRules.Decide(CommitMachine.CibWithUncommitted(state), _config.Self, local.NodeId, self, new())
+            is not Admission.Admitted and var refusal ? refusal : null;
 
     // Returns false if the message must not reach the protocol.
     private bool Admits(LinkMember sender, ClusterMessage? message)
@@ -76,6 +77,12 @@ public sealed partial class ReplicaActor
 
         if (_refused.TryGetValue(sender.NodeId, out var refused) && refused.Process == sender)
         {
+            // Two changed hosts refuse each other. A copy must not expel a member, so this node's own log must agree.
+            if (NoticeIn(state, sender, message) is not null && OwnRefusal(state) is { } own)
+            {
+                StayOut(own);
+            }
+
             return false;
         }
 
@@ -83,15 +90,25 @@ public sealed partial class ReplicaActor
         {
             NoteSignOfLife(state, sender, echo);
         }
-        else if (message is ClusterMessage.DirectMessage { To: NoticeAddress } notice
-            && !RoleChecks.IsRestricted(state, sender.NodeId)
-            && Encoding.UTF8.GetString(notice.Content.Span).Split(' ') is [var daemon, var word, ..]
-            && daemon == _config.Incarnation)
+        else if (NoticeIn(state, sender, message) is { } refusal)
         {
-            StayOut(Enum.TryParse<Admission>(word, out var refusal) ? refusal : Admission.Unproven);
+            StayOut(refusal);
         }
 
         return true;
+    }
+
+    private Admission? NoticeIn(ReplicaState state, LinkMember sender, ClusterMessage? message)
+    {
+        if (message is not ClusterMessage.DirectMessage { To: NoticeAddress } notice
+            || RoleChecks.IsRestricted(state, sender.NodeId)
+            || Encoding.UTF8.GetString(notice.Content.Span).Split(' ') is not [var daemon, var word, ..]
+            || daemon != _config.Incarnation)
+        {
+            return null;
+        }
+
+        return Enum.TryParse<Admission>(word, out var refusal) ? refusal : Admission.Unproven;
     }
 
     private bool AdmitsStatus(ReplicaState state, LinkMember sender, ClusterMessage.Status status)
