@@ -19,11 +19,15 @@ public sealed class Browser : IAsyncLifetime
     // And wants to see his changes without building anything.
     private static readonly string? s_files = Environment.GetEnvironmentVariable("HA_PAGE_FILES");
 
+    // Playwright's own limit of 5 s would make each wait a test of the machine's speed.
+    private static readonly float s_timeoutMs = (float)Eventually.Limit.TotalMilliseconds;
+
     private IPlaywright? _driver;
     private IBrowser? _browser;
 
     public async Task InitializeAsync()
     {
+        Assertions.SetDefaultExpectTimeout(s_timeoutMs);
         if (s_program is not null)
         {
             _driver = await Playwright.CreateAsync();
@@ -59,7 +63,7 @@ public sealed class Browser : IAsyncLifetime
             ReducedMotion = ReducedMotion.Reduce,
             IgnoreHTTPSErrors = true,
         });
-        context.SetDefaultTimeout(10_000);
+        context.SetDefaultTimeout(s_timeoutMs);
         if (s_files is not null)
         {
             await context.RouteAsync("**/*.{js,css}", route => route.FulfillAsync(new RouteFulfillOptions

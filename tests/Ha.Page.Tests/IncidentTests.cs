@@ -190,11 +190,11 @@ public sealed class IncidentTests(Browser browser)
         var isSilent = true;
         await page.RouteAsync("**/v1/**", route => isSilent ? Task.CompletedTask : route.ContinueAsync());
         await Expect(page.Locator("#news a")).ToHaveAttributeAsync(
-            "href", $"https://{cluster.View.LinkMembers[1]}.invalid/", new() { Timeout = 60_000 });
+            "href", $"https://{cluster.View.LinkMembers[1]}.invalid/");
 
         await page.Context.ClearCookiesAsync();
         isSilent = false;
-        await Expect(page.GetByLabel("Token")).ToBeVisibleAsync(new() { Timeout = 60_000 });
+        await Expect(page.GetByLabel("Token")).ToBeVisibleAsync();
         await Expect(page.Locator("#news")).ToBeHiddenAsync();
         await page.Context.CloseAsync();
     }
