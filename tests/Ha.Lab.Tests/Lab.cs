@@ -107,9 +107,9 @@ internal sealed class Lab : IDisposable
         () => Enumerable.Range(1, _hosts).All(host => IsSettled(host, _hosts) && Where(host).Length == 1));
 
     public bool IsSettled(int host, int online) =>
-        Status(host) is { } status && status.GetProperty("state").GetString() is "HEALTHY" or "DEGRADED"
-        && status.GetProperty("transition").GetString() == "settled"
-        && status.GetProperty("nodes").EnumerateArray().Count(node => node.GetProperty("state").GetString() is "online" or "drained") == online;
+        Status(host) is { } status && HasOnline(status, online) && status.GetProperty("transition").GetString() == "settled";
+
+    public bool SeesOnline(int host, int online) => Status(host) is { } status && HasOnline(status, online);
 
     /// <summary>Makes a file of a cluster from the example of the lab, and applies it.</summary>
     public void Apply(int host, Func<string, string> change)
@@ -205,6 +205,11 @@ internal sealed class Lab : IDisposable
     private static int DefaultTokenMs(Engine engine) => engine == Engine.Embedded ? 8000 : 3000;
 
     private static string NameOf(Engine engine) => engine == Engine.Embedded ? "embedded" : "corosync";
+
+    private static bool HasOnline(JsonElement status, int count) =>
+        status.GetProperty("state").GetString() is "HEALTHY" or "DEGRADED"
+        && status.GetProperty("nodes").EnumerateArray()
+            .Count(node => node.GetProperty("state").GetString() is "online" or "drained") == count;
 
     private bool HasOneCoordinator() =>
         Enumerable.Range(1, _hosts).Select(host => Status(host)?.GetProperty("coordinator").GetString())

@@ -91,7 +91,7 @@ public sealed class MixedVersionTests : IDisposable
             Assert.Equal(0, lab.On(host, "kill", "-KILL", lab.DaemonPid(host)).Code);
             lab.Until($"the new build on n{host}", () => lab.On(host, "ps", "-eww", "-o", "args").Output
                 .Contains($"{_current}/ha run ", StringComparison.Ordinal));
-            lab.UntilReady();
+            lab.Until("a ready cluster", () => IsReadyUnderLoad(lab, hosts));
             load.AwaitProgress();
         }
 
@@ -156,6 +156,12 @@ public sealed class MixedVersionTests : IDisposable
             && CoordinatorOf(lab.Status(host)) == $"n{coordinator}")
         && lab.HaveAddress().SequenceEqual([$"n{active}"])
         && s_hosts.Where(lab.HasServer).SequenceEqual([active]);
+
+    // Only the coordinator can say that it is idle. A node of another release waits for a pause between changes, and
+    // the load leaves none.
+    private static bool IsReadyUnderLoad(Lab lab, List<int> hosts) =>
+        hosts.All(host => lab.SeesOnline(host, hosts.Count) && lab.Where(host).Length == 1)
+        && hosts.Any(host => CoordinatorOf(lab.Status(host)) == $"n{host}" && lab.IsSettled(host, hosts.Count));
 
     private static string? CoordinatorOf(JsonElement? status) => status?.GetProperty("coordinator").GetString();
 
