@@ -10,6 +10,8 @@ import subprocess
 import sys
 import time
 
+from listeners import listens
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 PROGRAM = os.environ.get("HA_PROGRAM", os.path.join(ROOT, "artifacts/ha"))
@@ -173,7 +175,7 @@ class Lab:
     def has(self, host, what):
         pid = self.init(host)
         return pid and (f"|-- {ADDRESS}\n" in read(f"/proc/{pid}/net/fib_trie") if what == "address"
-                        else ":0050 00000000:0000 0A" in read(f"/proc/{pid}/net/tcp"))
+                        else listens(pid, 80))
 
     def watch(self, name, seconds=LIMIT * 3):
         """Starts the probe or the witness, and returns when it sees something."""
