@@ -57,7 +57,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, I
     private readonly string _self = ports.Config.Self;
     private readonly string _incarnation = ports.Config.Incarnation;
     /// <summary>The fencing in progress, by target node. Invariant: there is at most one job per target.</summary>
-    private readonly Dictionary<string, FencingJob> _jobs = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, FencingJob> _jobs = new(StringComparer.Ordinal);
 
     // The running fence agents by target, including those of canceled requests, each with the means to end it.
     // Invariant: at most one agent runs per target.
@@ -71,7 +71,7 @@ public sealed partial class FencerActor(IActorRef replica, IActorRef executor, I
     private readonly Dictionary<string, TimeSpan> _notBefore = new(StringComparer.Ordinal);
 
     // The results that are not in the log yet, by request ID. Invariant: a request listed here is not executed again.
-    private readonly Dictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, CibChange.RecordFencing> _finished = new(StringComparer.Ordinal);
     /// <summary>The IDs of the fencing requests whose result has been proposed and has no outcome yet.</summary>
     private readonly HashSet<string> _proposed = new(StringComparer.Ordinal);
     private Absences _absences = Absences.None;

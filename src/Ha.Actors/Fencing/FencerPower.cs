@@ -22,7 +22,7 @@ public sealed partial class FencerActor
     private readonly Dictionary<string, SwitchOn> _switchOn = new(StringComparer.Ordinal);
 
     // Those whose agent is running.
-    private readonly Dictionary<string, SwitchOn> _switchingOn = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SwitchOn> _switchingOn = new(StringComparer.Ordinal);
 
     // The last record for each target that this daemon has worked on. It is finished once it is in neither table above.
     private readonly SortedDictionary<string, PendingPowerOn> _powerOnRecords = new(StringComparer.Ordinal);
