@@ -66,6 +66,11 @@ internal static class Program
             return WatchdogSeedTests.Print(int.Parse(dog, null), int.Parse(dogs, null));
         }
 
+        if (arguments is ["traces", var kind, var traceSeed, var traceCount])
+        {
+            return SeedTraces.Print(kind, int.Parse(traceSeed, null), int.Parse(traceCount, null));
+        }
+
         if (arguments is ["rehearse", var file, var runs])
         {
             var began = Stopwatch.StartNew();

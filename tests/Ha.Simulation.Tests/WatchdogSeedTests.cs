@@ -71,7 +71,7 @@ public sealed class WatchdogSeedTests(ITestOutputHelper output)
         return problems == 0 ? 0 : 1;
     }
 
-    private static SeedRun RunOf(int seed)
+    internal static SeedRun RunOf(int seed)
     {
         var run = new SeedRun(seed, null, Scenario.WithWatchdogs);
         run.Cluster.WatchdogTimeout = s_time;
