@@ -3,6 +3,7 @@ using Ha.Actors.Checks;
 using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
+using Ha.Actors.Fencing.Fencer;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Readiness;

@@ -1,9 +1,9 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 
-namespace Ha.Actors.Fencing;
+namespace Ha.Actors.Fencing.Fencer;
 
-/// <summary>One fencing that <see cref="FencerActor"/> is carrying out.</summary>
+/// <summary>One fencing that this node is carrying out.</summary>
 /// <param name="Id">The request's ID, or a local one for fencing that precedes an epoch.</param>
 /// <param name="Record">The request.</param>
 /// <param name="IsForEpoch">True if no epoch can form until the target is fenced.</param>

@@ -1,0 +1,100 @@
+using Akka.Actor;
+using Akka.Event;
+using Ha.Actors.Execution;
+using Ha.Actors.Replication;
+using Ha.Actors.Runtime;
+using Ha.Resources.Agents;
+
+namespace Ha.Actors.Fencing.Fencer;
+
+/// <summary>Runs <see cref="FencerMachine"/> and carries out its effects. It corresponds to Pacemaker's fencer
+/// (pacemaker-fenced).</summary>
+public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef power, NodePorts ports)
+    : UntypedActor, IWithTimers
+{
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    // Ends the running agent of each target.
+    private readonly Dictionary<string, CancellationTokenSource> _agents = new(StringComparer.Ordinal);
+    private FencerState _state = new();
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc/>
+    protected override void PreStart() => replica.Tell(new ReplicaMessage.Subscribe());
+
+    /// <inheritdoc/>
+    protected override void OnReceive(object message)
+    {
+        if (InputOf(message) is not { } input)
+        {
+            Unhandled(message);
+            return;
+        }
+
+        if (input is FencerInput.AgentEnded ended && _agents.Remove(ended.Target, out var end))
+        {
+            end.Dispose();
+        }
+
+        var context = new FencerContext(
+            ports.Config.Self, ports.Config.Incarnation, Context.Now, Context.WallClock, ports.HasCarrier,
+            ports.Random.NextDouble);
+        (_state, var effects) = FencerMachine.Step(context, _state, input);
+        foreach (var effect in effects)
+        {
+            CarryOut(effect);
+        }
+    }
+
+    private static FencerInput? InputOf(object message) => message switch
+    {
+        ReplicaEvent.StateChanged changed => new FencerInput.Committed(changed),
+        ReplicaEvent.NeedsFencing needs => new FencerInput.FencingNeeded(needs.View, needs.Nodes),
+        ChangeAnswer answer => new FencerInput.Answered(answer.Request.Change, answer.Outcome),
+        PowerAnswer answer => new FencerInput.PowerAnswered(answer.Question, answer.OffBy),
+        _ => message as FencerInput,
+    };
+
+    private void CarryOut(FencerEffect effect)
+    {
+        switch (effect)
+        {
+            case FencerEffect.RunAgent run:
+                RunAgent(run.Request);
+                break;
+            case FencerEffect.EndAgent end:
+                _agents[end.Target].Cancel();
+                break;
+            case FencerEffect.StartTimer timer:
+                Timers.After(timer.Input, timer.Input, timer.Delay);
+                break;
+            case FencerEffect.ToReplica send:
+                replica.Tell(send.Message);
+                break;
+            case FencerEffect.AskPower ask:
+                power.Tell(ask.Question);
+                break;
+            case FencerEffect.StopEverything stop:
+                executor.Tell(new ExecutorMessage.StopEverything(stop.Reason));
+                break;
+            case FencerEffect.ReportUnlogged report:
+                ports.Watcher.Tell(new ReplicaEvent.Observed(new LocalEvent.FencingEnded(report.Record)));
+                break;
+            case FencerEffect.Log line:
+                _log.Log(line.IsWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, line.Text);
+                break;
+        }
+    }
+
+    private void RunAgent(FenceRequest request)
+    {
+        var end = CancellationTokenSource.CreateLinkedTokenSource(ports.End);
+        _agents.Add(request.Target, end);
+        Context.Run(
+            () => ports.FenceAgents.Run(request, end.Token),
+            result => new FencerInput.AgentEnded(request.Target, result),
+            fault => new FencerInput.AgentEnded(request.Target, new(false, fault.Message, "", TimeSpan.Zero)));
+    }
+}

@@ -1,0 +1,62 @@
+using Ha.Actors.Replication;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents;
+
+namespace Ha.Actors.Fencing.Fencer;
+
+/// <summary>The node and the moment of one step.</summary>
+/// <param name="HasCarrier">A function, because only a fence race needs it, and it costs system calls.</param>
+/// <param name="NextShare">Returns a random number between 0 and 1, for each delay of a device.</param>
+internal sealed record FencerContext(
+    string Self, string Incarnation, TimeSpan Now, DateTimeOffset WallClock, Func<bool> HasCarrier,
+    Func<double> NextShare);
+
+internal abstract record FencerInput
+{
+    public sealed record Committed(ReplicaEvent.StateChanged Event) : FencerInput;
+
+    public sealed record FencingNeeded(ReplicaView View, ValueList<string> Nodes) : FencerInput;
+
+    public sealed record Answered(CibChange Change, ChangeOutcome Outcome) : FencerInput;
+
+    public sealed record AgentEnded(string Target, FenceResult Result) : FencerInput;
+
+    public sealed record PowerAnswered(PowerQuestion Question, string OffBy) : FencerInput;
+
+    // Timers. One that names a job has no effect if the target has another job by then.
+    public sealed record AttemptDue(string Target, string JobId) : FencerInput;
+
+    public sealed record DeviceDue(string Target, string JobId) : FencerInput;
+
+    public sealed record PowerQuestionDue(PowerQuestion Question) : FencerInput;
+
+    public sealed record SwitchOnDue(string Target) : FencerInput;
+
+    public sealed record ReportWaitOver(string Target) : FencerInput;
+
+    public sealed record LateResetOver(string Target) : FencerInput;
+
+    public sealed record PauseOver(string Subject) : FencerInput;
+}
+
+internal abstract record FencerEffect
+{
+    public sealed record RunAgent(FenceRequest Request) : FencerEffect;
+
+    /// <summary>Ends the target's agent, which still reports <see cref="FencerInput.AgentEnded"/>.</summary>
+    public sealed record EndAgent(string Target) : FencerEffect;
+
+    /// <summary>Replaces only the timer of an equal input.</summary>
+    public sealed record StartTimer(TimeSpan Delay, FencerInput Input) : FencerEffect;
+
+    public sealed record ToReplica(ReplicaMessage Message) : FencerEffect;
+
+    public sealed record AskPower(PowerQuestion Question) : FencerEffect;
+
+    public sealed record StopEverything(string Reason) : FencerEffect;
+
+    /// <summary>Reports a result that is not in the log as an event of this node.</summary>
+    public sealed record ReportUnlogged(FencingRecord Record) : FencerEffect;
+
+    public sealed record Log(string Text, bool IsWarning) : FencerEffect;
+}
