@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 # Beside those that a line of some block begins with, and the source's own.
-PROGRAMS = (r"ha|ha-plan|lab|debian|sudo|apt|apt-get|dpkg|dnf|rpm|\w+ctl|curl|ssh|ip|man|dotnet|crm\w*|pcs|cibadmin|attrd_updater"
+PROGRAMS = (r"ha|lab|debian|sudo|apt|apt-get|dpkg|dnf|rpm|\w+ctl|curl|ssh|ip|man|dotnet|crm\w*|pcs|cibadmin|attrd_updater"
             r"|stonith_admin|corosync-\w+|keepalived|psql|pg_\w+|alter|grant|create|mariadb|mysql\w*|redis-cli|valkey-cli")
 BLOCK = re.compile(r"^ *```(?P<mark>\w*)\n(?P<fenced>(?s:.*?))^ *```$|(?<=\n\n)(?P<indented>(?: {4}.*\n)+)", re.M)
 CONFIGURATION = re.compile(r"\s*[\w.-]+ (\{|= )")

@@ -23,7 +23,7 @@ static int Usage()
     Console.Error.WriteLine("with -c Release:");
     Console.Error.WriteLine("       properties [--first SEED] [--count N]");
     Console.Error.WriteLine("       mutations [--first SEED] [--count N]");
-    Console.Error.WriteLine("       speed [--planner PATH-OF-HA-PLAN] [--program PATH-OF-HA] [--runs N] "
+    Console.Error.WriteLine("       speed [--program PATH-OF-HA] [--runs N] "
         + "[--patience SECONDS] [--from PRIMITIVES] [--up-to PRIMITIVES] [--stages] [--write DIR]");
     Console.Error.WriteLine("       vrrp [--count N]");
     return 64;

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Ha.InformationBase.Model;
 
 /// <summary>The observed state of the cluster: nodes, operation history, fencing and tickets.</summary>
@@ -242,19 +244,11 @@ public sealed record HistoryEntry
 
     /// <summary>The ID of the scheduler action that requested the operation, in Pacemaker's form
     /// action:transition:expected-exit-code:owner.</summary>
-    public string TransitionKey
-    {
-        get => Key.ToString();
-        init => Key = TransitionKeyValue.Of(value);
-    }
+    public string TransitionKey { get; init; } = "";
 
     /// <summary>Pacemaker's transition-magic, in the form status:exit-code;transition-key. Empty unless an imported
     /// file has it.</summary>
-    public string TransitionMagic
-    {
-        get => Magic.ToString();
-        init => Magic = TransitionKeyValue.Of(value);
-    }
+    public string TransitionMagic { get; init; } = "";
 
     /// <summary>The node that ran the operation; empty if an imported file does not specify it.</summary>
     public string OnNode { get; init; } = "";
@@ -307,14 +301,16 @@ public sealed record HistoryEntry
     public Origin Origin { get; init; }
 
     /// <summary>The expected exit code from the transition key; -1 if the key has none.</summary>
-    public int ExpectedExitCode => Key.HasParts ? Key.Expected : TransitionKeyValue.ExpectedOf(TransitionKey);
-
-    /// <summary>The backing value of <see cref="TransitionKey"/>. It holds the parsed fields if the entry was imported
-    /// from a large file, and otherwise the text.</summary>
-    internal TransitionKeyValue Key { get; init; }
-
-    /// <summary>The backing value of <see cref="TransitionMagic"/>.</summary>
-    internal TransitionKeyValue Magic { get; init; }
+    public int ExpectedExitCode
+    {
+        get
+        {
+            var key = TransitionKey.AsSpan();
+            Span<Range> parts = stackalloc Range[5];
+            return key.Split(parts, ':') == 4 && int.TryParse(
+                key[parts[2]], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var code) ? code : -1;
+        }
+    }
 
     /// <summary>True for a monitor that runs once, to find the resource's state.</summary>
     public bool IsProbe => Interval == TimeSpan.Zero && Operation == OperationName.Monitor;

@@ -18,14 +18,6 @@ internal sealed class CibElement(string name, Origin origin)
     /// <summary>The attributes, in document order.</summary>
     public KeyValuePair<string, string>[] Attributes { get; init; } = [];
 
-    /// <summary>The parsed content of an lrm_resource element that <see cref="PlainHistoryReader"/> read; otherwise
-    /// null. If it is set, the element has no attributes or children.</summary>
-    public ResourceHistory? History { get; init; }
-
-    /// <summary>The parsed content of an lrm_rsc_op element that <see cref="PlainEntryReader"/> read; otherwise null.
-    /// If it is set, the element has no attributes or children.</summary>
-    public HistoryEntry? Entry { get; init; }
-
     /// <summary>The child elements, in document order. Do not modify the list, which may be shared; use
     /// <see cref="Add"/>.</summary>
     public List<CibElement> Children => _children ?? s_none;

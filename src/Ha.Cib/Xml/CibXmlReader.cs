@@ -32,19 +32,19 @@ public static class CibXmlReader
         }
 
         using var converted = stream.CanSeek ? ConvertUtf16ToUtf8(stream) : null;
-        stream = converted ?? stream;
-        var start = stream.CanSeek ? stream.Position : -1;
-        if (start >= 0 && TryFastParser(stream, file, diagnostics, out var plain))
+        try
         {
-            return plain;
+            using var source = new CibXmlSource(converted ?? stream, file, diagnostics);
+            return Read(source, file, diagnostics);
         }
-
-        if (start >= 0)
+        catch (XmlException e)
         {
-            stream.Position = start;
+            var at = new Position(file, Math.Max(1, e.LineNumber), Math.Max(1, e.LinePosition));
+            var isNotXml = e.Message.StartsWith("Data at the root level", StringComparison.Ordinal) && e.LinePosition <= 1;
+            diagnostics.Error("HA4001", at, isNotXml ? "this text is not XML" : MessageOf(e), !isNotXml ? ""
+                : "use the output of 'cibadmin --query'. The output of 'crm configure show' or 'pcs config' cannot be read");
+            return null;
         }
-
-        return ReadWithGeneralParser(stream, file, diagnostics);
     }
 
     // Converts UTF-16 with a byte order mark, as saved by Windows, to UTF-8. The XML declaration is blanked out because
@@ -66,43 +66,6 @@ public static class CibXmlReader
         var text = BomText.Of(bytes);
         var end = text.StartsWith("<?xml", StringComparison.Ordinal) ? text.IndexOf("?>", StringComparison.Ordinal) + 2 : 0;
         return new MemoryStream(System.Text.Encoding.UTF8.GetBytes(new string(' ', end) + text[end..]));
-    }
-
-    /// <summary>Reads the CIB with <see cref="GeneralXmlSource"/>, bypassing the fast parser
-    /// <see cref="PlainXmlSource"/>. Both parsers must give the same result.</summary>
-    internal static Cib? ReadWithGeneralParser(Stream stream, string file, DiagnosticList diagnostics)
-    {
-        try
-        {
-            using var source = new GeneralXmlSource(stream, file, diagnostics);
-            return Read(source, file, diagnostics);
-        }
-        catch (XmlException e)
-        {
-            var at = new Position(file, Math.Max(1, e.LineNumber), Math.Max(1, e.LinePosition));
-            var isNotXml = e.Message.StartsWith("Data at the root level", StringComparison.Ordinal) && e.LinePosition <= 1;
-            diagnostics.Error("HA4001", at, isNotXml ? "this text is not XML" : MessageOf(e), !isNotXml ? ""
-                : "use the output of 'cibadmin --query'. The output of 'crm configure show' or 'pcs config' cannot be read");
-            return null;
-        }
-    }
-
-    // Tries the fast parser, which handles almost every CIB. On false, the caller parses the input again with the
-    // general parser.
-    private static bool TryFastParser(Stream stream, string file, DiagnosticList diagnostics, out Cib? cib)
-    {
-        var found = new DiagnosticList();
-        try
-        {
-            cib = Read(new PlainXmlSource(stream, file), file, found);
-            diagnostics.AddAll(found);
-            return true;
-        }
-        catch (NotPlainException)
-        {
-            cib = null;
-            return false;
-        }
     }
 
     private static Cib? Read(CibXmlSource source, string file, DiagnosticList diagnostics)

@@ -98,7 +98,7 @@ internal static class StatusXml
             {
                 foreach (var element in resources.All("lrm_resource"))
                 {
-                    histories.Add(element.History ?? HistoryOfResource(scope, element));
+                    histories.Add(HistoryOfResource(scope, element));
                 }
             }
         }
@@ -114,7 +114,7 @@ internal static class StatusXml
         {
             if (child.Name == "lrm_rsc_op")
             {
-                entries[count++] = child.Entry ?? EntryOf(scope, child);
+                entries[count++] = EntryOf(scope, child);
             }
             else
             {

@@ -9,7 +9,7 @@ namespace Ha.Benchmarks.Fuzz;
 
 /// <summary>Random CIBs with mistakes in them, of two kinds: in the bytes (nearly all of them are no XML any more) and
 /// in the words (well-formed, with names, values, elements and references out of place). Each must give an error or a
-/// plan, in bounded time, and nothing thrown; and both readers must say the same of it.</summary>
+/// plan, in bounded time, and nothing thrown.</summary>
 internal static class MutationCommand
 {
     private const long Now = 1_704_067_200;
@@ -93,13 +93,6 @@ internal static class MutationCommand
         {
             var diagnostics = new DiagnosticList();
             var cib = CibXmlReader.Read(new MemoryStream(text), "cib.xml", diagnostics);
-            var general = new DiagnosticList();
-            var other = CibXmlReader.ReadWithGeneralParser(new MemoryStream(text), "cib.xml", general);
-            if (!Equals(cib, other) || !Said(diagnostics).SequenceEqual(Said(general)))
-            {
-                return "the two readers differ";
-            }
-
             if (cib is null)
             {
                 return diagnostics.HasErrors ? null : "refused without an error";
@@ -118,7 +111,4 @@ internal static class MutationCommand
             return e.ToString();
         }
     }
-
-    private static IEnumerable<string> Said(DiagnosticList diagnostics) =>
-        diagnostics.Items.Select(item => item.ToString());
 }

@@ -8,8 +8,8 @@ namespace Ha.Benchmarks.Speed;
 
 /// <summary>How long planning takes, ours and the installed `crm_simulate` in turn in one run. Both are CPU seconds,
 /// medians of the pairs. Theirs is a whole process: start, reading the XML, planning, summary and graph as files. Ours
-/// is given three times: the same of a whole process of the native planner, of `ha simulate`, and one plan in this
-/// process, which stays: reading the same XML, planning, writing the graph, without the start of a runtime.</summary>
+/// is given twice: the same for a whole process of `ha simulate`, and for one plan in this process, without the start
+/// of a runtime.</summary>
 internal static class SpeedCommand
 {
     // What is compiled on the way is compiled well after so many plans.
@@ -28,14 +28,14 @@ internal static class SpeedCommand
     public static int Run(string[] arguments)
     {
         var programs = new SpeedPrograms(
-            Text(arguments, "--planner"), Text(arguments, "--program"),
+            Text(arguments, "--program"),
             int.Parse(Text(arguments, "--runs") ?? "3", CultureInfo.InvariantCulture),
             int.Parse(Text(arguments, "--patience") ?? "300", CultureInfo.InvariantCulture));
         var largest = int.Parse(Text(arguments, "--up-to") ?? "2000", CultureInfo.InvariantCulture);
         var smallest = int.Parse(Text(arguments, "--from") ?? "0", CultureInfo.InvariantCulture);
         var folder = Directory.CreateTempSubdirectory("ha-speed").FullName;
         Console.WriteLine("CPU seconds, medians of pairs; with reading the XML and writing the graph unless it says so");
-        Console.WriteLine("nodes x rsc  state       actions | crm_simulate s MB | ha-plan s, ratio, MB | ha s, ratio, MB | "
+        Console.WriteLine("nodes x rsc  state       actions | crm_simulate s MB | ha s, ratio, MB | "
             + "warm: read, plan, graph, ratio (ratio of the plan alone)");
         foreach (var (nodes, primitives) in s_sizes)
         {
@@ -102,26 +102,20 @@ internal static class SpeedCommand
             WarmPlan.Take(xml);
         }
 
-        List<ProcessCost> theirs = [], native = [], ours = [];
+        List<ProcessCost> theirs = [], ours = [];
         List<WarmPlan> warm = [];
         string[] asked = [path, "-R", "-G", path + ".graph", "--summary", path + ".txt"];
         string[] askedThere = ["-x", path, "-R", "-Q", "-G", path + ".graph"];
         double MegabytesOf(string? program, string[] words) => program is null
             ? double.NaN : CpuClock.MegabytesOf(program, words, folder, programs.PatienceSeconds);
-        var (theirSize, nativeSize, ourSize) = (
-            MegabytesOf("crm_simulate", askedThere), MegabytesOf(programs.Planner, asked),
-            MegabytesOf(programs.Program, ["simulate", .. asked]));
+        var (theirSize, ourSize) = (
+            MegabytesOf("crm_simulate", askedThere), MegabytesOf(programs.Program, ["simulate", .. asked]));
         for (var run = 0; run < programs.Runs; run++)
         {
             // What did not end once need not show it again.
             if (theirs.TrueForAll(cost => cost.IsWhole))
             {
                 theirs.Add(CpuClock.OfProcess("crm_simulate", askedThere, folder, programs.PatienceSeconds));
-            }
-
-            for (var start = 0; programs.Planner is { } planner && start < StartsEachPair; start++)
-            {
-                native.Add(CpuClock.OfProcess(planner, asked, folder, programs.PatienceSeconds));
             }
 
             for (var start = 0; programs.Program is { } program && start < StartsEachPair; start++)
@@ -141,7 +135,7 @@ internal static class SpeedCommand
         var bound = theirs.TrueForAll(cost => cost.IsWhole) ? "" : ">";
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{size,-12} {state,-11} {warm[0].Actions,7} | {bound + their.ToString("F2", null),9} "
-                + $"{theirSize,4:F0} | {Columns(native, their, nativeSize)} | "
+                + $"{theirSize,4:F0} | "
                 + $"{Columns(ours, their, ourSize)} | {Statistics.Median(warm.Select(plan => plan.Read)),7:F4} {planning,6:F4} "
                 + $"{Statistics.Median(warm.Select(plan => plan.Graph)),6:F4} {their / total,6:F0}x "
                 + $"({their / planning:F0}x)"));
@@ -169,8 +163,7 @@ internal static class SpeedCommand
 }
 
 /// <summary>What is measured, and how often.</summary>
-/// <param name="Planner">Path of `ha-plan`; null to leave it out.</param>
 /// <param name="Program">Path of `ha`; null to leave it out.</param>
 /// <param name="Runs">How many pairs.</param>
 /// <param name="PatienceSeconds">How long one process may take, by the clock.</param>
-internal sealed record SpeedPrograms(string? Planner, string? Program, int Runs, int PatienceSeconds);
+internal sealed record SpeedPrograms(string? Program, int Runs, int PatienceSeconds);

@@ -18,7 +18,6 @@ public sealed partial class TidyTests
         ["Ha.Hocon"] = [],
         ["Ha.Cib"] = ["Ha.Hocon"],
         ["Ha.Policy"] = ["Ha.Cib"],
-        ["Ha.Planner"] = ["Ha.Cib", "Ha.Hocon", "Ha.Policy"],
         ["Ha.Front"] = [],
         ["Ha.Resources"] = ["Ha.Cib"],
         ["Ha.Balancing"] = ["Ha.Resources"],

@@ -1,13 +1,11 @@
-using System.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
 namespace Ha.Tests.Xml;
 
-/// <summary>Histories are read from their bytes at once where they are as usual, and else as elements: both say the
-/// same as the general reader.</summary>
-public class PlainHistoryTests
+/// <summary>An operation history is read, or refused with an error.</summary>
+public class HistoryXmlTests
 {
     private const string Usual = """
         <lrm_rsc_op id="a_last_0" operation_key="a_start_0" operation="start" crm-debug-origin="x"
@@ -17,11 +15,10 @@ public class PlainHistoryTests
         """;
 
     [Fact]
-    public void Usual_entries_are_read_at_once()
+    public void Usual_entries_are_read()
     {
-        var history = Assert.Single(Agreed(InStatus(OnOneLine(Usual)))!.Status.Nodes[0].History);
+        var history = Assert.Single(Read(InStatus(OnOneLine(Usual)))!.Status.Nodes[0].History);
         var entry = Assert.Single(history.Entries);
-        Assert.True(entry.Key.HasParts);
         Assert.Equal(
             "a_last_0 a_start_0 start 3:-1:0:owner 0:0;3:-1:0:owner n1 7 0 Done 1704067200 12",
             $"{entry.Id} {entry.OperationKey} {entry.Operation} {entry.TransitionKey} {entry.TransitionMagic} "
@@ -55,11 +52,11 @@ public class PlainHistoryTests
     [InlineData("/>", "></lrm_rsc_op>")]
     [InlineData("/>", "/><!-- said once --><lrm_other/>")]
     [InlineData("/>", " />")]
-    public void Unusual_ones_are_read_as_by_the_general_reader(string part, string other)
+    public void An_unusual_entry_is_read_or_refused(string part, string other)
     {
         var text = InStatus(OnOneLine(Usual).Replace(part, other, StringComparison.Ordinal));
         Assert.NotEqual(InStatus(OnOneLine(Usual)), text);
-        Agreed(text);
+        Read(text);
     }
 
     [Theory]
@@ -71,16 +68,16 @@ public class PlainHistoryTests
     [InlineData("id=\"a\"", "id=\"a\" colour=\"red\"")]
     [InlineData("status>", "configuration>")] // where no history belongs
     [InlineData("<lrm id=\"1\">", "<lrm id=\"1\"><lrm_resource id=\"a\" type=\"b\"></lrm_resource>")]
-    public void So_are_resources(string part, string other) =>
-        Agreed(InStatus(OnOneLine(Usual)).Replace(part, other, StringComparison.Ordinal));
+    public void An_unusual_resource_is_read_or_refused(string part, string other) =>
+        Read(InStatus(OnOneLine(Usual)).Replace(part, other, StringComparison.Ordinal));
 
     [Fact]
-    public void Texts_that_end_anywhere_are_refused_alike()
+    public void Texts_that_end_anywhere_are_refused()
     {
         var text = InStatus(OnOneLine(Usual));
         for (var length = text.IndexOf("<lrm_resource ", StringComparison.Ordinal); length < text.Length - 1; length++)
         {
-            Assert.Null(Agreed(text[..length]));
+            Assert.Null(Read(text[..length]));
         }
     }
 
@@ -92,13 +89,11 @@ public class PlainHistoryTests
             + "<lrm_resources>\n <lrm_resource id=\"a\" type=\"Dummy\" class=\"ocf\" provider=\"pacemaker\">\n"
             + entry + "\n</lrm_resource>\n</lrm_resources></lrm></node_state></status></cib>\n";
 
-    private static Cib? Agreed(string text)
+    private static Cib? Read(string text)
     {
-        var (one, other) = (new DiagnosticList(), new DiagnosticList());
-        var cib = CibXmlReader.Read(text, "cib.xml", one);
-        using var stream = new MemoryStream(Encoding.UTF8.GetBytes(text));
-        Assert.Equal(CibXmlReader.ReadWithGeneralParser(stream, "cib.xml", other), cib);
-        Assert.Equal(other.Items.Select(item => item.ToString()), one.Items.Select(item => item.ToString()));
+        var diagnostics = new DiagnosticList();
+        var cib = CibXmlReader.Read(text, "cib.xml", diagnostics);
+        Assert.True(cib is not null || diagnostics.HasErrors);
         return cib;
     }
 }
