@@ -90,11 +90,6 @@ public sealed class IncidentTests(Browser browser)
     public async Task A_resource_is_restarted_from_its_panel()
     {
         var cluster = await PaperCluster.Start(Configuration);
-        foreach (var node in (string[])["alpha", "beta"])
-        {
-            cluster.Commit(new CibChange.SetAttribute(node, "#ha-completes-restarts", "true", false, ""), node);
-        }
-
         await using var open = await OpenPage.Of(cluster, await browser.Open());
         var page = open.Page;
         await page.Locator("[data-id=nginx] .name").ClickAsync();

@@ -38,20 +38,10 @@ internal static class NodeBuild
         return "";
     }
 
-    /// <summary>Returns the name of a member that has published no version, or null if there is none. Such a member
-    /// either runs the first release of ha, which never publishes one, or has only just joined.</summary>
-    public static string? FirstReleaseMember(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
-        node is { IsProcessUp: true, Join: "member" } && Of(node).Length == 0)?.Name;
-
     /// <summary>Returns the change that publishes this node's version. Returns null if that version is already
     /// published, or if the node has not yet joined an active epoch.</summary>
     public static CibChange? PendingAnnouncement(ReplicaView view, string version) =>
         Pending(view, Attribute, version);
-
-    /// <summary>True if every member can act on <see cref="RestartRequests"/> as the coordinator.</summary>
-    public static bool CanCompleteRestarts(Cib cib) => cib.Status.Nodes
-        .Where(node => node is { IsMember: true, Expected: "member" })
-        .All(node => node.Attributes.FindFirst(RestartAttribute) is not null);
 
     /// <summary>Returns the next change that publishes something about this daemon, or null if none is due.</summary>
     /// <remarks>The time zone goes first, because it affects the first plan. The level precedes the attributes from

@@ -102,9 +102,7 @@ internal static class ResourceTool
             return new ToolOutcome.Fail(ExitCode.Failed, $"{resource.Id} is unmanaged or in maintenance mode, so it cannot be restarted.");
         }
 
-        return NodeBuild.CanCompleteRestarts(context.Cib)
-            ? Wait(options, new CibChange.SetMeta(resource.Id, RestartRequests.Attribute, "true", Reason))
-            : new ToolOutcome.Fail(ExitCode.Failed, $"A node is joining, or runs an older version of ha. Use 'ha restart {resource.Id}'.");
+        return Wait(options, new CibChange.SetMeta(resource.Id, RestartRequests.Attribute, "true", Reason));
     }
 
     // A meta attribute, and what an agent such as VirtualDomain measures at every monitor, is a runtime override.

@@ -137,10 +137,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             return new ToolOutcome.Fail(ExitCode.NotPermitted, refusal);
         }
 
-        // Set the value immediately if there is no delay. Also do so if any node runs the first release of ha, which
-        // ignores dampened values when it is the coordinator.
         var value = step.Value;
-        if (step.Seconds <= 0 || NodeBuild.FirstReleaseMember(node.View.Cib) is not null)
+        if (step.Seconds <= 0)
         {
             var forgotten = await Set(pendingName, null);
             return forgotten is ToolOutcome.Fail ? forgotten : await Set(step.Name, value);

@@ -1,6 +1,5 @@
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.History;
 
 namespace Ha.Node.Events;
@@ -49,9 +48,8 @@ internal static class HistoryBackfill
         }
     }
 
-    /// <summary>Returns the other nodes, and those among them that can receive direct (unreplicated) messages now. The
-    /// second list is empty while any member runs the first release of ha, which does not support such
-    /// messages.</summary>
+    /// <summary>Returns the other nodes, and those among them that can receive direct (unreplicated) messages
+    /// now.</summary>
     public static HistoryPeers PeersOf(ReplicaView view)
     {
         // Direct messages from a restricted member are dropped, so it can neither ask nor answer.
@@ -59,8 +57,6 @@ internal static class HistoryBackfill
             .Except(view.EngineNodes.Where(node => node.IsRestricted).Select(node => node.Name))
             .Where(name => name != view.Self && !view.IsRestricted).ToList();
         return new HistoryPeers(
-            view.Epoch is EpochState.Active active && NodeBuild.FirstReleaseMember(view.Cib) is null
-                ? [.. all.Where(active.Members.Contains)] : [],
-            all);
+            view.Epoch is EpochState.Active active ? [.. all.Where(active.Members.Contains)] : [], all);
     }
 }

@@ -1,5 +1,4 @@
 using Ha.Api;
-using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node;
@@ -14,35 +13,29 @@ public sealed class RestartCommandTests : IAsyncLifetime
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
     [Theory]
-    [InlineData("", "Stopped, its default")]
-    [InlineData("start", "Started, Stopped, Started")]     // what a command had set comes back
-    [InlineData("stop", "Stopped")]                        // there is nothing to restart
-    public async Task A_restart_stops_and_leaves_all_as_it_was(string before, string roles)
+    [InlineData("")]
+    [InlineData("start")]
+    public async Task A_restart_is_one_change_that_leaves_the_target_role_alone(string before)
     {
         if (before.Length > 0)
         {
             await CommandLine.Run(_node, before, "a");
         }
 
-        var (code, _, error) = await CommandLine.Run(_node, "restart", "a", "--wait", "100ms");
-        Assert.Equal(before == "stop" ? ExitCode.NoSuchObject : ExitCode.TimedOut, code);
-        Assert.Contains(before == "stop" ? "ha start a" : "still in progress", error, StringComparison.Ordinal);
+        var earlier = _node.Proposed.Count;
+        Assert.Equal(ExitCode.Ok, (await CommandLine.Run(_node, "restart", "a", "--no-wait")).Item1);
         Assert.Equal(
-            roles,
-            string.Join(", ", _node.Proposed.Select(one => ((CibChange.SetMeta)one.Change).Value ?? "its default")));
+            new CibChange.SetMeta("a", RestartRequests.Attribute, "true", ""),
+            Assert.Single(_node.Proposed.Skip(earlier)).Change);
     }
 
     [Fact]
-    public async Task A_restart_is_one_change_once_all_nodes_support_it()
+    public async Task A_disabled_resource_is_not_restarted()
     {
-        foreach (var node in (string[])["n1", "n2"])
-        {
-            var support = Ha.Api.Records.NodeBuild.Pending(
-                _node.View with { Self = node }, Ha.Api.Records.NodeBuild.RestartAttribute, "true")!;
-            _node.Become(CibChanges.Apply(_node.View.Cib, support).Cib);
-        }
-
-        Assert.Equal(ExitCode.Ok, (await CommandLine.Run(_node, "restart", "a", "--no-wait")).Item1);
-        Assert.Equal(new CibChange.SetMeta("a", RestartRequests.Attribute, "true", ""), Assert.Single(_node.Proposed).Change);
+        await CommandLine.Run(_node, "stop", "a");
+        var (code, _, error) = await CommandLine.Run(_node, "restart", "a");
+        Assert.Equal(ExitCode.NoSuchObject, code);
+        Assert.Contains("ha start a", error, StringComparison.Ordinal);
+        Assert.Single(_node.Proposed);
     }
 }

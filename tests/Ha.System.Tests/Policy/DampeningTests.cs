@@ -52,19 +52,11 @@ public sealed class DampeningTests
     {
         await using var node = await TestNode.Start();
         using var http = ApiPeer.Client(node.Socket);
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         async Task<string> Ask(string words)
         {
             var body = Encoding.UTF8.GetBytes(words.Replace(' ', '\0'));
             using var answer = await http.PostAsync("v1/tool", new ByteArrayContent(body));
             return await answer.Content.ReadAsStringAsync();
-        }
-
-        // All members say which build they run, so all know of values that wait.
-        foreach (var name in (string[])["n1", "n2"])
-        {
-            var build = (CibChange.SetAttribute)NodeBuild.PendingAnnouncement(node.View with { Self = "n1" }, $"1.{name}")!;
-            await node.Propose(build with { Node = name }, name, TimeSpan.FromSeconds(1), limit.Token);
         }
 
         Assert.StartsWith("0 ", await Ask("attrd_updater  -n ping -U 100 -d 1s"), StringComparison.Ordinal);
