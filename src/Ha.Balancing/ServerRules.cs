@@ -94,10 +94,9 @@ internal static class ServerRules
         }
 
         before ??= new ServerHealth(result.IsGood, 0, 0, "");
-        var inARow = result.IsGood == before.IsGood ? 0 : before.InARow + 1;
-        var isTurning = inARow >= (result.IsGood ? check.Rise : check.Fall);
+        var next = new RiseAndFall(before.IsGood, before.InARow).After(result.IsGood, check.Rise, check.Fall);
         return new ServerHealth(
-            isTurning ? result.IsGood : before.IsGood, isTurning ? 0 : inARow,
+            next.IsGood, next.InARow,
             result.IsUnreachable ? Math.Min(before.Silent + 1, SilentRuns(check)) : 0,
             result.IsGood || (result.IsUnreachable && before.Silent > 0) ? before.Failure : result.Failure);
     }

@@ -1,3 +1,4 @@
+using Ha.Resources.Checks;
 using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Track;
@@ -22,20 +23,8 @@ public static class TrackVerdict
     /// <param name="value">For a file check, the number in the file.</param>
     public static TrackState Update(VrrpCheck check, TrackState? state, bool isGood, int value)
     {
-        if (state is not { } before)
-        {
-            return new TrackState(isGood, 0, value);
-        }
-
-        if (isGood == before.IsGood)
-        {
-            return new TrackState(isGood, 0, value);
-        }
-
-        var needed = isGood ? check.Rise : check.Fall;
-        return before.InARow + 1 >= needed
-            ? new TrackState(isGood, 0, value)
-            : before with { InARow = before.InARow + 1, Value = value };
+        var next = new RiseAndFall(state?.IsGood ?? isGood, state?.InARow ?? 0).After(isGood, check.Rise, check.Fall);
+        return new TrackState(next.IsGood, next.InARow, value);
     }
 
     /// <summary>Combines the checks of one router.</summary>
