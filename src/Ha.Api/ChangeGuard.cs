@@ -1,6 +1,6 @@
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;

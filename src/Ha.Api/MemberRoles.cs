@@ -1,4 +1,4 @@
-using Ha.Api.Records;
+using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 

@@ -84,4 +84,8 @@ internal static class NameLookup
     /// <summary>Returns the word for a resource's kind in a message, such as "group".</summary>
     public static string KindOf(Resource resource) =>
         resource switch { Group => "group", Clone => "clone", Bundle => "bundle", _ => "resource" };
+
+    /// <summary>Returns the error for an ID that names no database.</summary>
+    public static string NotADatabase(Cib cib, string id) => UnknownResource(cib, id)
+        ?? $"{id} does not use ha:postgresql, ha:mariadb or ha:redis. 'ha db' works only on resources with one of these agents.";
 }

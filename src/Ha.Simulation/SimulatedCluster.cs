@@ -468,7 +468,7 @@ public sealed partial class SimulatedCluster : IDisposable
         host.Daemon = null;
         host.Node = null;
         host.View = null;
-        host.Local = Api.Views.LocalFacts.None;
+        host.Local = Ha.Health.Facts.LocalFacts.None;
         NotifyCheckers(checker => checker.DaemonEnded(host));
     }
 }

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Ha.Actors.Replication;
-using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;

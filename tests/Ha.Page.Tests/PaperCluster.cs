@@ -1,7 +1,7 @@
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Actors.Transition;
-using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;

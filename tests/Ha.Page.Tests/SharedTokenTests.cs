@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using Ha.Api;
-using Ha.Api.Records;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
 using Ha.Node.Web;

@@ -1,5 +1,5 @@
 using Ha.Actors.Replication;
-using Ha.Api.Health;
+using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;

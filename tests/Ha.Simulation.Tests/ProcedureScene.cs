@@ -1,9 +1,9 @@
 using Ha.Actors.Replication;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
-using Ha.Api.Records;
 using Ha.Api.Replies;
-using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;

@@ -1,7 +1,10 @@
 using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Fakes;
 

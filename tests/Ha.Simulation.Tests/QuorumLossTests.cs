@@ -1,6 +1,6 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;

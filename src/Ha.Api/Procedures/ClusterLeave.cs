@@ -1,7 +1,8 @@
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
-using Ha.Api.Health;
 using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using static Ha.Api.Procedures.ProcedureDecision;

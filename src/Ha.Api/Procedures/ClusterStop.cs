@@ -1,6 +1,7 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Membership;
-using Ha.Api.Health;
+using Ha.Health;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -24,13 +25,9 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     private const string Nodes = "nodes", Daemons = "daemons", IsMixed = "mixed";
     private const int ExitTimeoutSeconds = 120;
 
-    public static ClusterStop Stop { get; } = new("cluster-stop", isDissolving: false);
+    public static ClusterStop Stop { get; } = new(ProcedureNames.ClusterStop, isDissolving: false);
 
-    public static ClusterStop Dissolve { get; } = new("cluster-dissolve", isDissolving: true);
-
-    /// <summary>Returns the stop or dissolution that is in progress, or null.</summary>
-    public static Procedure? Running(Cib cib) => Procedure.AllOf(cib.Configuration)
-        .FirstOrDefault(one => one.IsActive && ProcedureRules.KindOf(one.Kind) is ClusterStop);
+    public static ClusterStop Dissolve { get; } = new(ProcedureNames.ClusterDissolve, isDissolving: true);
 
     public override ProcedureDecision Start(HealthInput input, Procedure wanted)
     {
@@ -78,7 +75,7 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     public override bool CanCancel(Procedure procedure) => procedure.Phase != StopDaemons;
 
     public override Procedure? Unrecorded(Cib cib) =>
-        !isDissolving && ShutdownRules.IsClusterStopping(cib) && Running(cib) is null
+        !isDissolving && ShutdownRules.IsClusterStopping(cib) && Procedure.RunningStop(cib) is null
             ? WithDaemons(cib, new Procedure(Name, "", "", MarkNodes)) : null;
 
     public override string Describe(Procedure procedure) => procedure switch

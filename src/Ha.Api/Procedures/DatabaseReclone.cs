@@ -1,6 +1,6 @@
-using Ha.Api.Health;
-using Ha.Api.Views;
 using Ha.Databases;
+using Ha.Health;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using static Ha.Api.Procedures.ProcedureDecision;

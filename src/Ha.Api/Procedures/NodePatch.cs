@@ -1,6 +1,9 @@
-using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
@@ -13,7 +16,7 @@ namespace Ha.Api.Procedures;
 /// <remarks>The previous release knows only the <see cref="PatchLock"/>, and its command can be the one that upgrades
 /// this daemon. The lock therefore keeps the deadline and the failure, and <see cref="PatchRules"/> returns the node to
 /// service from the lock alone.</remarks>
-internal sealed class NodePatch() : ProcedureKind("node-patch", Node)
+internal sealed class NodePatch() : ProcedureKind(ProcedureNames.NodePatch, Node)
 {
     public const string Queued = "queued", Drain = "drain", Update = "update", Probe = "probe";
     public const string CheckReboot = "check-reboot", Reboot = "reboot", Return = "return";

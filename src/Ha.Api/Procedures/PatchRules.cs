@@ -1,6 +1,8 @@
-using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Procedures;

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
-using Ha.Api.Health;
+using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

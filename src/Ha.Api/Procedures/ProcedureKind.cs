@@ -1,5 +1,5 @@
-using Ha.Api.Health;
 using Ha.Api.Replies;
+using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

@@ -1,7 +1,8 @@
 using Ha.Actors.Membership;
-using Ha.Api.Health;
 using Ha.Api.Replies;
-using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -86,7 +87,7 @@ internal static class ProcedureRequestRules
 
         if (isStart && resource is not null && database is null)
         {
-            return Refuse(DatabaseView.NotFound(input.Cib, resource), ExitCode.NoSuchObject);
+            return Refuse(NameLookup.NotADatabase(input.Cib, resource), ExitCode.NoSuchObject);
         }
 
         if (isStart && node is not null && input.Cib.Status.Find(node) is null
@@ -123,7 +124,7 @@ internal static class ProcedureRequestRules
             return new(current, $"{current.Key} is already running. {current.StartedBy} started it.");
         }
 
-        if (ClusterStop.Running(input.Cib) is { } stop)
+        if (Procedure.RunningStop(input.Cib) is { } stop)
         {
             return Refuse($"The cluster is stopping. To prevent that, run 'ha procedures cancel {stop.Key}'.");
         }

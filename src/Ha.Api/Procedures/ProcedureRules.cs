@@ -1,7 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Api.Health;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

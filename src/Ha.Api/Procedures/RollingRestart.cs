@@ -1,5 +1,5 @@
-using Ha.Api.Health;
-using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -10,7 +10,7 @@ namespace Ha.Api.Procedures;
 
 /// <summary>Restarts a clone on one node at a time, the promoted instance last. It stops an instance only while another
 /// one is healthy, and ends at the first failure.</summary>
-internal sealed class RollingRestart() : ProcedureKind("rolling-restart", Clone)
+internal sealed class RollingRestart() : ProcedureKind(ProcedureNames.RollingRestart, Clone)
 {
     public const string Prepare = "prepare", Stop = "stop", Verify = "verify";
 

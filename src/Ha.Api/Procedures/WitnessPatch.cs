@@ -1,6 +1,6 @@
-using Ha.Api.Health;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -102,7 +102,7 @@ internal static class WitnessPatch
     private static ProcedureStep? Start(HealthInput input, string node, WitnessRequest request, Procedure? current)
     {
         if (request.Id.Length == 0 || current?.Id == request.Id || current is { IsActive: true }
-            || ClusterStop.Running(input.Cib) is not null)
+            || Procedure.RunningStop(input.Cib) is not null)
         {
             return null;
         }

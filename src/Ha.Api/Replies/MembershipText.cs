@@ -1,3 +1,5 @@
+using Ha.Health.Facts;
+
 namespace Ha.Api.Replies;
 
 /// <summary>Builds and recognizes the text of the event that each new epoch causes.</summary>

@@ -1,5 +1,5 @@
-using Ha.Api.Health;
 using Ha.Api.Replies;
+using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;

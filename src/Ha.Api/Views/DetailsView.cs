@@ -1,6 +1,7 @@
 using System.Globalization;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Fencing;

@@ -1,3 +1,4 @@
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -57,12 +58,6 @@ internal static class FeasibilityView
             ? $"This command would stop resources, and they cannot start again until {lost.Name} is fenced, because {lost.Name} is unclean. For details, run 'ha why {lost.Name}'"
             : null;
 
-    /// <summary>Returns the command that ends a node's standby after a failure with on-fail=standby.</summary>
-    public static string CleanupCommand(Cib cib, string node) => (cib.Status.Find(node)?.History ?? [])
-        .Where(history => history.Entries.Any(entry => entry.Id.EndsWith("_last_failure_0", StringComparison.Ordinal)))
-        .Select(history => InstanceId.ResourceOf(history.ResourceId)).Distinct().ToList() is [var only]
-            ? $"ha cleanup {only} --node {node}" : $"ha cleanup --node {node}";
-
     private static string? WhyInterrupted(Cib cib, CibChange change, long now) =>
         change is CibChange.RequestMove or CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null }
             or CibChange.SetAttribute { Name: "standby" } or CibChange.Cleanup
@@ -93,7 +88,7 @@ internal static class FeasibilityView
         PolicyEngine.Plan(cib, now).Nodes.Any(node => node.Name == name && node.Code == Cause.OnFailStandby)
         && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
             ? $"{name} would stay in standby, because an operation with on-fail = standby failed there. Undraining ends only a standby that an administrator set. "
-                + $"To clear the failure, run '{CleanupCommand(cib, name)}'"
+                + $"To clear the failure, run '{NodeExplanations.CleanupCommand(cib, name)}'"
             : null;
 
     // A move outweighs any promotion score. The agent would refuse the promotion only after the primary was demoted.

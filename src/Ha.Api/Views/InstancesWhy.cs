@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 

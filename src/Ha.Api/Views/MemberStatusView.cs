@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Views;
@@ -47,17 +48,13 @@ internal static class MemberStatusView
         return status with { Nodes = nodes, NodesOnline = status.NodesOnline + online, NodesTotal = nodes.Count };
     }
 
-    /// <summary>True if a witness's daemon is connected to this node.</summary>
-    public static bool IsOnline(ReplicaView view, string witness) => view.Epoch is EpochState.Active active
-        ? active.Members.Contains(witness) : view.LinkMembers.Contains(witness);
-
     // Returns the number of online witnesses that were added.
     private static int AddWitnesses(ReplicaView view, List<NodeReply> nodes)
     {
         var online = 0;
         foreach (var name in Witnesses.Of(view.Cib.Configuration).Where(name => !nodes.Exists(one => one.Name == name)))
         {
-            var isOnline = IsOnline(view, name);
+            var isOnline = HealthRules.IsWitnessOnline(view, name);
             online += isOnline ? 1 : 0;
             nodes.Add(new NodeReply
             {

@@ -1,5 +1,6 @@
-using Ha.Api.Health;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
+using Ha.Health.Sources;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;

@@ -1,5 +1,6 @@
 using System.Text;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;

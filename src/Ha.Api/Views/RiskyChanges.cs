@@ -1,4 +1,4 @@
-using Ha.Api.Health;
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Ha.Api.Health;
 using Ha.Api.Replies;
+using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Scheduling.CrmSimulate;

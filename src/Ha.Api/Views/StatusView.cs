@@ -1,10 +1,11 @@
 using System.Globalization;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -47,7 +48,7 @@ internal static class StatusView
                 .. conditions.Where(one => one.Kind.Severity > Severity.Info)
                     .Select(one => new AttentionReply(one.Text, one.Next)),
             ],
-            Conditions = Conditions.Replies(conditions, cib.Configuration),
+            Conditions = ConditionView.Replies(conditions, cib.Configuration),
             Procedures = ProcedureRules.Of(cib).FindAll(procedure => procedure.IsActive) is [_, ..] procedures
                 ? procedures.ConvertAll(procedure => ProcedureRules.ReplyOf(cib, procedure)) : null,
             FeatureLevel = FeatureLevels.Of(cib),
@@ -164,10 +165,6 @@ internal static class StatusView
     public static IEnumerable<ResourceReply> WithMembers(ResourceReply resource) =>
         resource.Members.SelectMany(WithMembers).Prepend(resource);
 
-    /// <summary>True if the whole cluster is in maintenance mode.</summary>
-    public static bool IsInMaintenance(Cib cib) =>
-        BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
-
     // Lists the configured nodes or, if none is configured yet, the cluster engine's members.
     private static List<NodeReply> NodesOf(
         ReplicaView view, Plan plan, string coordinator, LocalFacts local) => plan.Nodes.IsEmpty
@@ -213,20 +210,11 @@ internal static class StatusView
     private static NodeReply NodeOf(NodePlan node, Plan plan, string coordinator) => new()
     {
         Name = node.Name,
-        State = NodeState(node),
+        State = NodeExplanations.StateOf(node),
         Coordinator = node.Name == coordinator,
         Tasks = plan.Resources.Count(resource => resource.ActiveOn.Contains(node.Name)),
         Note = node.IsStandby || node.IsMaintenance ? "" : node.Reason,
     };
-
-    public static string NodeState(NodePlan node) =>
-        node.IsUnclean ? "unclean"
-        : node.IsPending ? "pending"
-        : !node.IsOnline ? "offline"
-        : node.IsShuttingDown ? "stopping"
-        : node.IsStandby ? "drained"
-        : node.IsMaintenance ? "maintenance"
-        : "online";
 
     private static ResourceReply ResourceOf(Resource resource, Plan plan, ReplicaView view, LocalFacts local, long now)
     {

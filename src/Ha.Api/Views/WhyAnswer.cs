@@ -1,7 +1,8 @@
 using System.Globalization;
 using Ha.Actors.Replication;
-using Ha.Api.Health;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
+using Ha.Health.Sources;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -27,7 +28,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
             var first = resource.Reasons.FirstOrDefault(reason => reason.Code == resource.Code);
             var origin = string.IsNullOrEmpty(resource.Origin.File) ? first?.Origin ?? Origin.None : resource.Origin;
             return With(
-                PlacementText(resource) + (PlannedChange(resource) is { } change ? $" and {change}" : ""),
+                PlacementText(resource) + (ResourceConditions.PlannedChange(resource) is { } change ? $" and {change}" : ""),
                 new CauseReply(
                     resource.Code, first?.Node ?? "", DrainedText(view, resource) + DetailedText(view, resource),
                     SourceText.Of(origin)));
@@ -96,25 +97,6 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
     public static string OfNodeState(NodePlan node, int resourceCount) => node.Code.Length > 0
         ? CauseText.Sentence(node.Text)
         : $"{node.Name} is online and runs {resourceCount} {(resourceCount == 1 ? "resource" : "resources")}.";
-
-    /// <summary>Returns the action that the resource's cause is the reason for, such as "will be restarted". Returns
-    /// null if the cause explains the present state.</summary>
-    public static string? PlannedChange(ResourcePlan resource)
-    {
-        if (resource is not { ActiveOn: [var node], FailedOn.IsEmpty: true, Instances.IsEmpty: true }
-            || resource.Code is Cause.Running or Cause.WaitsForFencing or Cause.NodeUnclean)
-        {
-            return null;
-        }
-
-        var steps = resource.Steps.Where(step => step.CanRun).ToList();
-        var start = steps.Find(step => step.Task is OperationName.Start or OperationName.MigrateFrom);
-        bool IsCauseOf(string task) => steps.Exists(step => step.Task == task && step.Why.Text == resource.Text);
-        return IsCauseOf(OperationName.Stop)
-            ? start is null ? "will be stopped" : start.Node == node ? "will be restarted" : $"will move to {start.Node}"
-            : IsCauseOf(OperationName.ReloadAgent) ? "will be reloaded"
-            : null;
-    }
 
     /// <summary>For a ban by a location rule on node attributes, returns a phrase to append that gives their values on
     /// the banned node. Otherwise returns an empty string.</summary>

@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
 using Ha.Api.Replies;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Live;
@@ -48,7 +49,8 @@ internal static class WhyView
     private static WhyReply OfWitness(ReplicaView view, string name) => new()
     {
         Resource = name,
-        Answer = $"{name} is a witness, and is {(MemberStatusView.IsOnline(view, name) ? "online" : "offline")}. A witness only votes. It runs no resources and is never fenced.",
+        Answer = $"{name} is a witness, and is {(HealthRules.IsWitnessOnline(view, name) ? "online" : "offline")}. "
+            + "A witness only votes. It runs no resources and is never fenced.",
         Causes = [],
         Scores = [],
         History = [],
@@ -213,7 +215,7 @@ internal static class WhyView
                 : node.IsUnclean ? [WhyNext.ConfirmOff(node.Name)]
                 : NodeExplanations.NeedsStart(view, node) ? [$"systemctl start ha     run on {node.Name}, after powering it on if it is off"]
                 : node.Reason == NodeExplanations.DaemonDown ? [$"systemctl status ha     run on {node.Name} to see why its ha daemon is not responding"]
-                : node.Code == Cause.OnFailStandby ? [FeasibilityView.CleanupCommand(view.Cib, node.Name)]
+                : node.Code == Cause.OnFailStandby ? [NodeExplanations.CleanupCommand(view.Cib, node.Name)]
                 : node.IsStandby ? [$"ha node undrain {node.Name}"]
                 : [],
         };

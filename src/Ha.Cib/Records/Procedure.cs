@@ -54,6 +54,10 @@ public sealed record Procedure(
         JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option)
             .OrderBy(one => one.StartedAt).ThenBy(one => one.Key, StringComparer.Ordinal).ToValueList();
 
+    /// <summary>Returns the stop or dissolution of the cluster that is in progress, or null.</summary>
+    public static Procedure? RunningStop(Cib cib) => AllOf(cib.Configuration).FirstOrDefault(one =>
+        one is { IsActive: true, Kind: ProcedureNames.ClusterStop or ProcedureNames.ClusterDissolve });
+
     /// <summary>Returns the record, or null if the text is not one.</summary>
     public static Procedure? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.Procedure);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Api;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;

@@ -1,7 +1,7 @@
 using System.Text;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 

@@ -1,6 +1,6 @@
 using System.Xml.Linq;
 using Ha.Api;
-using Ha.Api.Records;
+using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

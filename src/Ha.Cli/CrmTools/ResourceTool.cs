@@ -1,6 +1,5 @@
 using System.Xml.Linq;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling.CrmMon;

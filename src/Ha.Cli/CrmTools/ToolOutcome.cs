@@ -1,4 +1,4 @@
-using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;

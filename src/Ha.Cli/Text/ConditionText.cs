@@ -1,6 +1,6 @@
 using System.Text;
-using Ha.Api.Health;
 using Ha.Api.Replies;
+using Ha.Health;
 
 namespace Ha.Cli.Text;
 

@@ -1,4 +1,4 @@
-using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.Hocon;
 
 namespace Ha.Cli.Text;

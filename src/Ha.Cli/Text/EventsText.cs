@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
 using Ha.Databases;
+using Ha.Health.Facts;
 using Ha.Hocon;
 
 namespace Ha.Cli.Text;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;

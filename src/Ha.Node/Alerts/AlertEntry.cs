@@ -1,7 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
-using Ha.Api.Health;
-using Ha.Api.Records;
+using Ha.Health;
+using Ha.Health.Alerts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
 

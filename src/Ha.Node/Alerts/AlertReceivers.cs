@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Api.Alerts;
+using Ha.Health.Alerts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;

@@ -1,4 +1,4 @@
-using Ha.Api.Alerts;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Ha.Api;
-using Ha.Api.Alerts;
-using Ha.Api.Records;
+using Ha.Health.Alerts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.Apply;

@@ -1,6 +1,7 @@
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
 

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
+using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Microsoft.AspNetCore.Http;

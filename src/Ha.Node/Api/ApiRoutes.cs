@@ -3,6 +3,7 @@ using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Node.Events;

@@ -1,9 +1,8 @@
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Records;
-using Ha.Api.Views;
 using Ha.Cli.CrmTools;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
 

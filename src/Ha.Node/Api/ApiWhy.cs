@@ -1,8 +1,9 @@
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Node.Events;
@@ -32,7 +33,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
         {
             var view = node.View;
             var (plan, local) = (plans.Of(view, now()), node.Local);
-            var conditions = Conditions.About(name, new HealthInput(view, plan, now(), local));
+            var conditions = ConditionView.About(name, new HealthInput(view, plan, now(), local));
             plan = plan with
             {
                 Resources = plan.Resources.Select(one => HealthRules.WithLocalResults(view, one, local)).ToValueList(),
@@ -82,7 +83,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
             : null;
         why = why is null ? null : BalancerView.AppendTo(why, view.Cib, MemberOf(view.Cib, name), on);
         why = why is null ? null : WhyView.WithNextRuleChange(
-            AgentNotes.AppendTo(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
+            ConditionView.WithAgentNotes(why, view.Cib, MemberOf(view.Cib, name), on), view.Cib, now);
         return why is null
             ? ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,

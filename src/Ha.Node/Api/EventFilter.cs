@@ -1,4 +1,5 @@
 using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;

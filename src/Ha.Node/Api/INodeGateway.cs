@@ -1,6 +1,5 @@
 using Ha.Actors.Replication;
-using Ha.Api.Replies;
-using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Ha.Api;
-using Ha.Api.Alerts;
 using Ha.Api.Replies;
 using Ha.Cli;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Ha.Actors.Membership;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine;
+using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosting;

@@ -1,7 +1,7 @@
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli;
+using Ha.Health.Facts;
 using Ha.Node.Hosts;
 
 namespace Ha.Node.Commands;
@@ -55,7 +55,7 @@ internal static class PortSetting
             : call.Fail(ExitCode.Refused, $"{works} Nothing was changed, because the nodes disconnect briefly, which is safe only in maintenance mode. Run 'ha pause', and repeat the command.");
     }
 
-    private static bool IsPaused(MemberSession session) => StatusView.IsInMaintenance(session.Cib);
+    private static bool IsPaused(MemberSession session) => HealthRules.IsInMaintenance(session.Cib);
 
     private static List<string> Names(MemberSession session) => [.. session.Members.Members.Select(one => one.Name)];
 

@@ -4,6 +4,7 @@ using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Cli.Commands.Procedures;
+using Ha.InformationBase.Records;
 
 namespace Ha.Node.Commands;
 
@@ -42,7 +43,7 @@ internal static class StopCommands
     private static async Task<int> Cancel(MemberSession session)
     {
         var (answer, error) = await new ProcedureClient(session.Call, session.Cancel)
-            .Cancel(ClusterStop.Running(session.Cib)?.Key ?? ClusterStop.Stop.Name, session.IsDryRun, session.Reason);
+            .Cancel(Procedure.RunningStop(session.Cib)?.Key ?? ClusterStop.Stop.Name, session.IsDryRun, session.Reason);
         return answer is null ? session.Call.Fail(error!)
             : session.Done($"{(session.IsDryRun ? "Would cancel" : "Canceled")} 'ha cluster stop'. {answer.Text}");
     }

@@ -1,6 +1,6 @@
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Cli;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.Node.Web;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.History;
 
 namespace Ha.Node.Events;

@@ -1,12 +1,13 @@
 using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Alerts;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Databases;
+using Ha.Health;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

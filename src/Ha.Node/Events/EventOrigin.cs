@@ -1,6 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Health;
+using Ha.Health;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 

@@ -1,5 +1,4 @@
 using Ha.Actors.Replication;
-using Ha.Api;
 using Ha.History;
 
 namespace Ha.Node.Events;

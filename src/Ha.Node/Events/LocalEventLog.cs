@@ -1,8 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
-using Ha.Api.Health;
-using Ha.Api.Replies;
-using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 

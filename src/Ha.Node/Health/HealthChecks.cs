@@ -1,7 +1,7 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
-using Ha.Api.Views;
 using Ha.Databases;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Health;

@@ -1,12 +1,11 @@
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
-using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
-using Ha.Api.Records;
-using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Engine;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ha.Actors.Replication;
-using Ha.Api.Views;
 using Ha.Databases;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
 

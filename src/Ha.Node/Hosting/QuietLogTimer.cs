@@ -1,4 +1,4 @@
-using Ha.Api;
+using Ha.Health.Facts;
 
 namespace Ha.Node.Hosting;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
-using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
@@ -48,7 +48,7 @@ internal static class ClusterSamples
 
         snapshot.Add(ClusterMetrics.Revision, status.Revision);
         snapshot.Add(ClusterMetrics.FencingEnabled, status.FencingEnabled);
-        snapshot.Add(ClusterMetrics.Paused, StatusView.IsInMaintenance(view.Cib));
+        snapshot.Add(ClusterMetrics.Paused, HealthRules.IsInMaintenance(view.Cib));
         snapshot.Add(ClusterMetrics.TransitionRunning, status.Transition != "settled");
         AddVotes(snapshot, view);
         if (status.LostAfterMs is { } lostAfter)

@@ -54,14 +54,14 @@ internal static class ExporterSamples
     public static MetricsSnapshot Of(ReplicaView view, Plan plan, DateTimeOffset? changedAt)
     {
         var (snapshot, cib) = (new MetricsSnapshot(), view.Cib);
-        snapshot.Add(s_quorate, Ha.Api.Views.HealthRules.IsQuorate(view));
+        snapshot.Add(s_quorate, Ha.Health.Facts.HealthRules.IsQuorate(view));
         if (!view.IsActive)
         {
             return snapshot;
         }
 
         snapshot.Add(s_fencing, cib.Configuration.IsFencingEnabled);
-        snapshot.Add(s_maintenance, Ha.Api.Views.StatusView.IsInMaintenance(cib));
+        snapshot.Add(s_maintenance, Ha.Health.Facts.HealthRules.IsInMaintenance(cib));
         if (changedAt is { } at)
         {
             snapshot.Add(s_changed, at.ToUnixTimeSeconds());

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using Ha.Actors.Replication;
-using Ha.Api;
-using Ha.Api.Records;
 using Ha.Api.Views;
+using Ha.Health.Records;
 using Ha.History;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;

@@ -1,13 +1,13 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.CrmTools;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;

@@ -1,8 +1,8 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.Cli.CrmTools;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;

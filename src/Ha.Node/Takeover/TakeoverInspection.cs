@@ -1,5 +1,5 @@
 using Ha.Actors.Messaging;
-using Ha.Api;
+using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;

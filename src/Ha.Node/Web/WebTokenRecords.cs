@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ha.Api.Records;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Web;

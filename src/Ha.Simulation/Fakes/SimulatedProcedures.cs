@@ -1,5 +1,5 @@
-using Ha.Api.Health;
 using Ha.Api.Procedures;
+using Ha.Health;
 using Ha.Policy;
 
 namespace Ha.Simulation.Fakes;

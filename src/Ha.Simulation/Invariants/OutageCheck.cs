@@ -1,5 +1,6 @@
-using Ha.Api.Health;
 using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Sources;
 using Ha.Policy;
 
 namespace Ha.Simulation.Invariants;

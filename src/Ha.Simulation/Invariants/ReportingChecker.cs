@@ -1,6 +1,6 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
 using Ha.Api.Views;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents;

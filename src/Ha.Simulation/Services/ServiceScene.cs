@@ -1,7 +1,7 @@
-using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Balancing;
+using Ha.Health;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Policy;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
+using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.ConfigFile;
 using Ha.Node.Events;

@@ -1,6 +1,5 @@
 using Ha.Actors.Replication;
-using Ha.Api;
-using Ha.Api.Records;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node;

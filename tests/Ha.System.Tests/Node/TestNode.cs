@@ -1,6 +1,6 @@
 using System.Text;
 using Ha.Actors.Replication;
-using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;

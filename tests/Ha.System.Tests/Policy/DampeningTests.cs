@@ -1,6 +1,4 @@
 using System.Text;
-using Ha.Api;
-using Ha.Api.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

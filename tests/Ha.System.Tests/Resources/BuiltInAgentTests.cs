@@ -1,5 +1,5 @@
 using Ha.Api;
-using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node;

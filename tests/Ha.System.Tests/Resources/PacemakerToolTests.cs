@@ -143,7 +143,7 @@ public sealed class PacemakerToolTests
     [Fact]
     public void After_a_boot_without_quorum_nothing_is_shown_as_running()
     {
-        _context = _context.WithoutOutdatedHistory(Ha.Api.Views.LocalFacts.None);
+        _context = _context.WithoutOutdatedHistory(Ha.Health.Facts.LocalFacts.None);
         Assert.Equal("resource db is NOT running", Output("crm_resource -r db -W"));
     }
 

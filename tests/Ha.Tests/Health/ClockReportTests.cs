@@ -1,5 +1,5 @@
-using Ha.Api.Health;
-using Ha.Api.Records;
+using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.Records;
 
 namespace Ha.Tests.Health;

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
-using Ha.Api.Health;
+using Ha.Health;
+using Ha.Health.Alerts;
+using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Node.Alerts;

@@ -1,12 +1,13 @@
 using System.Reflection;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
-using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.Health;
+using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;

@@ -1,5 +1,5 @@
 using Ha.Api;
-using Ha.Api.Records;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Health;

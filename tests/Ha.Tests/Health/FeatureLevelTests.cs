@@ -1,5 +1,5 @@
-using Ha.Api;
-using Ha.Api.Records;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Ha.Api.Records;
 using Ha.Cli.CrmTools;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Tests.Tidy;

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;

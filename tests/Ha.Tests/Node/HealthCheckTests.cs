@@ -1,5 +1,5 @@
 using Ha.Actors.Replication;
-using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -7,6 +7,8 @@ using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
@@ -436,7 +438,7 @@ public sealed class OutageAdviceTests
     public void A_move_is_not_suggested_for_the_note_of_an_agent()
     {
         Do("transient n2 redis-note-db connecting to n1");
-        var why = AgentNotes.AppendTo(Why(Active(), "db") with { Next = ["ha move db:0 --to NODE"] }, _world.Cib, "db", null);
+        var why = ConditionView.WithAgentNotes(Why(Active(), "db") with { Next = ["ha move db:0 --to NODE"] }, _world.Cib, "db", null);
         Assert.StartsWith("journalctl -u ha     run on n2", Assert.Single(why.Next), StringComparison.Ordinal);
     }
 

@@ -1,8 +1,10 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Tests.Policy;

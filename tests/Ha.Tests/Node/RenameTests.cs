@@ -1,6 +1,7 @@
 using Ha.Api;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

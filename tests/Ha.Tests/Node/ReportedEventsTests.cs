@@ -1,7 +1,8 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
 using Ha.Api.Views;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 using Ha.Node.Events;

@@ -1,10 +1,11 @@
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
-using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Tests.Health;

@@ -1,4 +1,3 @@
-using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Live;

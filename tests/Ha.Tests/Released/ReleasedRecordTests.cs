@@ -1,10 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ha.Api.Procedures;
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Databases;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Mariadb;

@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using Ha.Actors.Replication;
-using Ha.Api.Replies;
+using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;

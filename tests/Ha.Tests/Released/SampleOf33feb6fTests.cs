@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Health.Facts;
+using Ha.Health.Records;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;

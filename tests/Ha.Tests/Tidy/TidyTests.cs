@@ -30,7 +30,8 @@ public sealed partial class TidyTests
         ["Ha.Engine"] = ["Ha.Actors"],
         ["Ha.History"] = [],
         ["Ha.Simulation"] = ["Ha.Actors", "Ha.Api", "Ha.Balancing", "Ha.Engine", "Ha.Vrrp"],
-        ["Ha.Api"] = ["Ha.Actors", "Ha.Databases"],
+        ["Ha.Health"] = ["Ha.Actors", "Ha.Databases"],
+        ["Ha.Api"] = ["Ha.Health"],
         ["Ha.Cli"] = ["Ha.Api", "Ha.Simulation", "Ha.Vrrp"],
         ["Ha.Node"] =
         [

@@ -6,6 +6,7 @@ using Ha.Api.Views;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Commands.Queries;
 using Ha.Cli.Text;
+using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;

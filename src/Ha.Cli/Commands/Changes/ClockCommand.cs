@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
-using Ha.Api.Health;
-using Ha.Api.Records;
+using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.Records;
 
 namespace Ha.Cli.Commands.Changes;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Ha.Api;
-using Ha.Api.Health;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
+using Ha.Health;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Ha.Api;
-using Ha.Api.Views;
 using Ha.Cli.Commands.Procedures;
 using Ha.Databases;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;
@@ -35,7 +35,7 @@ internal static class DatabaseCommands
         var (_, cib, error) = await client.ReadCib(cancel);
         return cib is null ? (null, call.Fail(error!))
             : DatabaseView.Find(cib, resource) is { } database ? (database, ExitCode.Ok)
-            : (null, call.Fail(ExitCode.NoSuchObject, DatabaseView.NotFound(cib, resource)));
+            : (null, call.Fail(ExitCode.NoSuchObject, NameLookup.NotADatabase(cib, resource)));
     }
 
     private static Command Purge()

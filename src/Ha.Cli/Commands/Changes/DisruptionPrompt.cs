@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.Api.Views;
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -72,7 +73,7 @@ internal static class DisruptionPrompt
             return null;
         }
 
-        if (StatusView.IsInMaintenance(cib))
+        if (HealthRules.IsInMaintenance(cib))
         {
             return $"{name} stays in maintenance mode, because the whole cluster is in maintenance mode. To end that, run 'ha resume'.";
         }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.Api.Replies;
+using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
-using Ha.Api.Views;
 using Ha.Databases;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Changes;

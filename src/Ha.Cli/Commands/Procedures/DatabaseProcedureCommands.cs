@@ -2,8 +2,8 @@ using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Procedures;

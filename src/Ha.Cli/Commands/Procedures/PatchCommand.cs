@@ -5,6 +5,7 @@ using Ha.Actors.Membership;
 using Ha.Api;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

@@ -3,10 +3,10 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Api.Records;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.Health.Records;
 using Ha.Hocon;
 
 namespace Ha.Cli.Commands.Queries;

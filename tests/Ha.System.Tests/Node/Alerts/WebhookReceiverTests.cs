@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Ha.Api.Alerts;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 

@@ -1,5 +1,5 @@
 using Ha.Actors.Replication;
-using Ha.Api.Alerts;
+using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
 

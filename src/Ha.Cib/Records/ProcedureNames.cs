@@ -1,0 +1,11 @@
+namespace Ha.InformationBase.Records;
+
+/// <summary>The kinds of <see cref="Procedure"/> that other rules look for. They are a stored format.</summary>
+public static class ProcedureNames
+{
+    /// <summary>The kinds that stop every node.</summary>
+    public const string ClusterStop = "cluster-stop", ClusterDissolve = "cluster-dissolve";
+
+    /// <summary>The kinds that work on one node at a time.</summary>
+    public const string NodePatch = "node-patch", RollingRestart = "rolling-restart";
+}

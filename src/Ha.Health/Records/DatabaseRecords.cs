@@ -1,0 +1,75 @@
+using Ha.Databases;
+using Ha.Health.Facts;
+using Ha.InformationBase.Model;
+
+namespace Ha.Health.Records;
+
+/// <summary>What a new configuration does to the cluster options in which a database agent keeps the history of its
+/// data. Pure functions.</summary>
+/// <remarks>They follow a rename only while the database is stopped. A running primary could change them after they
+/// were copied, and an outdated sync record would let a replica be promoted that lacks commits. A removed database
+/// keeps them, because a rollback needs them.</remarks>
+internal static class DatabaseRecords
+{
+    /// <summary>The options beside the sync record.</summary>
+    public static IReadOnlyList<string> Words { get; } =
+    [
+        DatabaseNames.Stopped, DatabaseNames.Unchecked, DatabaseNames.Origin, DatabaseNames.LossyEra,
+        DatabaseNames.Outdated, DatabaseNames.Databases, "events", DatabaseNames.Settings, DatabaseNames.Slots,
+        DatabaseNames.Site, DatabaseNames.Leader,
+    ];
+
+    /// <summary>Returns the changes that must precede the configuration.</summary>
+    public static IEnumerable<CibChange> Copies(Cib cib, Configuration next) =>
+        from pair in Renamed(cib, next)
+        where IsStopped(pair.Old)
+        from word in Words.Concat([DatabaseNames.AcceptLoss, DatabaseNames.Record])
+        where OptionOf(cib, pair.Old, word) != OptionOf(cib, pair.New, word)
+        select new CibChange.SetProperty(pair.New.NameOf(word), OptionOf(cib, pair.Old, word), "");
+
+    /// <summary>Returns why a running database cannot be renamed, or null. It can start without records only if all
+    /// nodes can compare their data.</summary>
+    public static string? Refusal(Cib cib, CibChange change)
+    {
+        var renamed = change is CibChange.SetConfiguration set ? Renamed(cib, set.Configuration) : [];
+        foreach (var (old, added) in renamed.Where(pair => !IsStopped(pair.Old)))
+        {
+            if (Witnesses.OtherNodes(cib.Configuration).Any(node => cib.Status.Find(node.Name)?.IsProcessUp != true)
+                || OptionOf(cib, old, DatabaseNames.Unchecked) is { Length: > 0 }
+                || OptionOf(cib, added, DatabaseNames.Record) is not null)
+            {
+                return $"The database {old.Id} must be stopped before it is renamed to {added.Id}, so that the cluster keeps its record of which servers have all commits. "
+                    + $"Run 'ha stop {old.CloneId} --wait', repeat this change, and run 'ha start {added.CloneId}'.";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns a warning for each added database that finds the records of a removed one.</summary>
+    public static IEnumerable<string> Warnings(Cib cib, Configuration next) =>
+        from added in OnlyIn(cib with { Configuration = next }, cib)
+        where OptionOf(cib, added, DatabaseNames.Record) is not null
+            && Renamed(cib, next).All(pair => pair.New.Id != added.Id)
+        select $"An earlier database was also named {added.Id}, and the cluster expects its data. If this one has other data, choose its primary with 'ha db adopt {added.Id} NODE'.";
+
+    // The parameters name the data, so equal ones mean the same database.
+    private static IEnumerable<(DatabaseView Old, DatabaseView New)> Renamed(Cib cib, Configuration next) =>
+        OnlyIn(cib, cib with { Configuration = next }).Where(old => old.Record is not null)
+            .Join(OnlyIn(cib with { Configuration = next }, cib), IdentityOf, IdentityOf, (old, added) => (old, added));
+
+    private static IEnumerable<DatabaseView> OnlyIn(Cib one, Cib other) =>
+        DatabaseView.All(one).ExceptBy(DatabaseView.All(other).Select(view => view.Id), view => view.Id);
+
+    private static string IdentityOf(DatabaseView database) => string.Join('\n', database.Parameters
+        .SelectMany(set => set.Values).Select(pair => $"{pair.Name}={pair.Value}").Order(StringComparer.Ordinal)
+        .Prepend(database.Type));
+
+    private static bool IsStopped(DatabaseView database) => database.Cib.Status.Nodes.All(node =>
+        node.History.Where(history => InstanceId.ResourceOf(history.ResourceId) == database.Id).ToList() is [_, ..] all
+            ? all.TrueForAll(history => ActivityChecks.Of(history) == Activity.Stopped)
+            : node.Name != database.Record?.Primary || node.Expected != "member");
+
+    private static string? OptionOf(Cib cib, DatabaseView database, string word) =>
+        cib.Configuration.Property(database.NameOf(word));
+}

@@ -1,0 +1,172 @@
+using System.Globalization;
+using Ha.Actors.Replication;
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Health.Records;
+
+/// <summary>Decides which features all members support. Pure functions.</summary>
+/// <remarks>
+/// <para>Each daemon publishes the level of its release. The coordinator commits the lowest level of all members, and
+/// never lowers it. A member that is offline blocks a rise, because it may return with its old release. One that has
+/// never joined does not, so that a new cluster is usable before its last host is installed.</para>
+/// <para>Releases up to level 2 publish no level, and do not read the cluster's. Their levels follow from their other
+/// attributes, which every daemon therefore still publishes.</para>
+/// </remarks>
+internal static class FeatureLevels
+{
+    /// <summary>The level of this release.</summary>
+    public const int Current = 4;
+
+    /// <summary>The first level at which the coordinator records conditions.</summary>
+    public const int Conditions = 3;
+
+    /// <summary>The first level at which a daemon drives procedures. One such member suffices.</summary>
+    public const int Procedures = 3;
+
+    /// <summary>The first level with checks and readiness.</summary>
+    public const int Checks = 3;
+
+    /// <summary>The first level with compact log entries for probes.</summary>
+    public const int ProbeBatches = 3;
+
+    /// <summary>The first level at which a daemon follows the cluster's web UI tokens.</summary>
+    public const int WebTokens = 3;
+
+    /// <summary>The first level that applies a <see cref="ClockCorrection"/>.</summary>
+    public const int CorrectedClock = 3;
+
+    /// <summary>The first level that resolves a secret in a check. A lower one passes the reference as text.</summary>
+    public const int CheckSecrets = 4;
+
+    /// <summary>The first level at which a daemon acts on a witness's request to be patched.</summary>
+    public const int WitnessPatches = 4;
+
+    /// <summary>The transient node attribute with a daemon's level.</summary>
+    public const string Attribute = NodeVersions.LevelAttribute;
+
+    /// <summary>The cluster option with the committed level.</summary>
+    public const string Option = JsonRecords.Prefix + "feature-level";
+
+    // An upgrade skips no release, so an absent member of a cluster without a level has at least this one.
+    private const int LastUnpublished = 2;
+
+    // In primitives times nodes. A smaller cluster would gain little, and keeps a log that level 2 can read.
+    private const int MinProbesForBatches = 200;
+
+    private static readonly ResourceCache<int> s_primitives =
+        new(configuration => configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Count());
+
+    private static readonly Feature[] s_features =
+    [
+        new("tickets", 1, (change, _, _) => change is CibChange.SetTicket),
+        new("witnesses (nodes that only vote)", 2, Adds(configuration => Witnesses.Of(configuration))),
+        new("unfencing, which a storage fence device needs", 2, Adds(configuration =>
+            DeviceTargets.Enabled(configuration).Where(StorageFencing.IsDevice).Select(one => one.Id))),
+        new("load balancers", 2, Adds(configuration => BalancerReport.Configured(configuration).Select(one => one.Id))),
+        new("announce = bgp", 2, Adds(configuration =>
+            from primitive in configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            let whole = configuration.WithTemplate(primitive)
+            where whole.Agent is { Class: "ha", Type: "vip" } && whole.Parameters.EffectiveValue("announce") == "bgp"
+            select primitive.Id)),
+        new("'ha cluster stop'", 2, (_, before, after) =>
+            Procedure.RunningStop(after) is { State: ProcedureStates.Running }
+            && Procedure.RunningStop(before) is null),
+        new("correcting the cluster clock", CorrectedClock, (change, _, _) =>
+            change is CibChange.SetProperty { Name: ClockCorrection.Option, Value: not null }),
+        new("checks of resources", Checks, Adds(configuration => CheckAttributes.Of(configuration).Keys)),
+        new("secrets in a check", CheckSecrets, Adds(configuration =>
+            configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
+                .Where(one => CommandSecrets.ReferencesOf(one).Any()).Select(one => one.Id))),
+        new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
+            .Where(one => one.Kind == ProcedureNames.RollingRestart).Select(one => one.Id))),
+        new("alerts about conditions and outages", Conditions, Adds(configuration =>
+            configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
+    ];
+
+    /// <summary>Returns the committed level, or null if there is none.</summary>
+    public static int? Of(Cib cib) => Parse(cib.Configuration.Property(Option));
+
+    public static int? Parse(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var level) ? level : null;
+
+    /// <summary>Returns the coordinator's change that raises the cluster's level, or null if none is due.</summary>
+    public static CibChange? PendingRise(ReplicaView view)
+    {
+        if (!view.IsCoordinator || Of(view.Cib) >= Current)
+        {
+            return null;
+        }
+
+        // An unknown level sorts first.
+        var lowest = Members(view.Cib).Select(node => node.IsProcessUp == true ? PublishedBy(node) : null).Order()
+            .FirstOrDefault();
+        return lowest > (Of(view.Cib) ?? 0)
+            ? new CibChange.SetProperty(Option, $"{lowest}", "", view.Cib.Configuration.Property(Option) ?? "") : null;
+    }
+
+    /// <summary>Returns why a change must wait until a member has been upgraded, or null.</summary>
+    public static string? Refusal(CibChange change, Cib before, Cib after)
+    {
+        foreach (var feature in s_features)
+        {
+            if (Members(before).FirstOrDefault(node => LevelOf(before, node) < feature.Level) is { Name: var name } old
+                && feature.IsUsedBy(change, before, after))
+            {
+                return old.IsProcessUp == true
+                    ? $"{name} runs a version of ha that does not support {feature.Name}, or has just joined and not yet reported its version. Upgrade {name} if necessary, and try again."
+                    : $"{name} is offline, and is not known to run a version of ha that supports {feature.Name}. Upgrade {name} and start ha there, or remove it from the cluster.";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns true if probes use the compact log entries, which an older node could not decode.</summary>
+    public static bool MayBatchProbes(Cib cib) =>
+        s_primitives.Of(cib.Configuration) * cib.Configuration.Nodes.Count >= MinProbesForBatches
+        && Of(cib) >= ProbeBatches && !OutdatedNodes(cib).Any();
+
+    /// <summary>Returns true if a daemon is joining, and has not published its level yet.</summary>
+    public static bool AwaitsReport(ReplicaView view) => view.Epoch is EpochState.Active active
+        && active.Members.Any(name => view.Cib.Status.Find(name) is not { } node || PublishedBy(node) is null);
+
+    /// <summary>Returns the running nodes that are below the cluster's level.</summary>
+    public static IEnumerable<string> OutdatedNodes(Cib cib) =>
+        Members(cib).Where(node => node.IsProcessUp == true && PublishedBy(node) < Of(cib)).Select(node => node.Name);
+
+    /// <summary>Returns why this release must not work with a CIB, or null.</summary>
+    public static string? WhyTooNew(Cib cib) => Of(cib) is > Current and var level
+        ? $"the cluster has been upgraded to feature level {level}, but this version of ha supports only level {Current}. Upgrade ha on this host"
+        : null;
+
+    private static IEnumerable<NodeState> Members(Cib cib) => cib.Status.Nodes.Where(state => !state.IsRemote
+        && (state.IsMember == true
+            || (state.Expected is not null && cib.Configuration.Nodes.Any(node => node.Name == state.Name))));
+
+    private static int LevelOf(Cib cib, NodeState node) =>
+        PublishedBy(node) ?? Of(cib) ?? (node is { IsProcessUp: true, Join: "member" } ? 0 : LastUnpublished);
+
+    /// <summary>Returns the level of a node's daemon, or null if it has not published one.</summary>
+    public static int? PublishedBy(NodeState node)
+    {
+        if (Parse(node.Attributes.FindFirst(Attribute)?.Value) is { } level)
+        {
+            return level;
+        }
+
+        if (node.Attributes.FindFirst(NodeBuild.RestartAttribute) is not null)
+        {
+            return LastUnpublished;
+        }
+
+        return node.Attributes.FindFirst(NodeVersions.Attribute) is null ? null : 1;
+    }
+
+    private static Func<CibChange, Cib, Cib, bool> Adds(Func<Configuration, IEnumerable<string>> uses) =>
+        (_, before, after) => uses(after.Configuration).Except(uses(before.Configuration)).Any();
+
+    private sealed record Feature(string Name, int Level, Func<CibChange, Cib, Cib, bool> IsUsedBy);
+}

@@ -1,0 +1,32 @@
+namespace Ha.Health.Records;
+
+/// <summary>Where a record is stored.</summary>
+internal enum RecordScope
+{
+    /// <summary>In a cluster option, which survives restarts and <c>ha apply</c>.</summary>
+    Cluster,
+
+    /// <summary>In a node attribute.</summary>
+    Node,
+}
+
+/// <summary>A kind of internal state in the CIB. Its name and its text are a stored format.</summary>
+/// <param name="Scope">Where it is stored.</param>
+/// <param name="Pattern">The name. A * stands for any text, such as a resource ID.</param>
+/// <param name="Owner">What writes it, for display.</param>
+/// <param name="Lifetime">When it is removed, for display.</param>
+internal sealed record RecordKind(RecordScope Scope, string Pattern, string Owner, string Lifetime)
+{
+    /// <summary>True for a cluster option that plans depend on. An export keeps it, so that <c>ha simulate</c> agrees
+    /// with the cluster.</summary>
+    public bool AffectsPlans { get; init; }
+
+    /// <summary>True if <c>crm_attribute</c> is a supported way to write it.</summary>
+    public bool IsWritable { get; init; }
+
+    /// <summary>Returns false for a text that the owner cannot parse.</summary>
+    public Func<string, bool> IsReadable { get; init; } = static _ => true;
+}
+
+/// <summary>A record in the CIB. <c>Node</c> is empty for a cluster option.</summary>
+internal sealed record StoredRecord(RecordKind Kind, string Node, string Name, string Value);

@@ -1,0 +1,215 @@
+using System.IO.Enumeration;
+using Ha.Actors.Membership;
+using Ha.Databases;
+using Ha.Health.Sources;
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.InformationBase.Records;
+using Ha.InformationBase.Xml;
+using Ha.Policy.Live;
+using Ha.Resources.Agents.Vip.Bgp;
+
+namespace Ha.Health.Records;
+
+/// <summary>Declares the cluster options and node attributes that hold internal state. Pacemaker's tools, the export,
+/// attribute alerts and <c>ha records</c> consult it.</summary>
+/// <remarks>Promotion scores, <c>readable-*</c>, fail counts and <c>standby</c> are public, and so are not
+/// records.</remarks>
+internal static class RecordRegistry
+{
+    private const string Permanent = "permanent";
+    private const string WhileRunning = "until the node's daemon restarts";
+
+    private static readonly string[] s_databaseAttributes =
+    [
+        "position", "question", "note", "takeover", DatabaseNames.Primary, DatabaseNames.Lag, DatabaseNames.RejectedBy,
+        DatabaseNames.RestartPending, DatabaseNames.Kept, DatabaseNames.Request, DatabaseNames.PurgeRequest,
+        DatabaseNames.Unready, DatabaseNames.Progress, DatabaseNames.Upstream, DatabaseNames.LagBytes,
+    ];
+
+    private static readonly string[] s_mariadbAttributes =
+        ["lineage", "held", "copy-wanted", "copy-given", "domains", "clone-wanted", "clone-answered", "replica", "point"];
+
+    /// <summary>All kinds. The first one that matches a name counts.</summary>
+    public static IReadOnlyList<RecordKind> Kinds { get; } =
+    [
+        Option(MemberList.Option, "the membership", Permanent) with
+        {
+            AffectsPlans = true, IsReadable = text => MemberList.Parse(text) is not null,
+        },
+        Option(PatchLock.Option, "'ha node patch'", "until the patch ends") with
+        {
+            AffectsPlans = true, IsReadable = text => PatchLock.Parse(text) is not null,
+        },
+        Option(FeatureLevels.Option, "the coordinator", Permanent) with
+        {
+            IsReadable = text => FeatureLevels.Parse(text) is not null,
+        },
+        Option(ClockCorrection.Option, "'ha cluster sync-clock'", Permanent) with
+        {
+            AffectsPlans = true, IsReadable = text => ClockCorrection.Parse(text) is not null,
+        },
+        Option(PendingPowerOn.Prefix + "*", "fencing", "until the host is switched on") with
+        {
+            IsReadable = text => PendingPowerOn.Parse(text) is not null,
+        },
+        Option(WrongDevice.Prefix + "*", "fencing", "until the device reports the node as on") with
+        {
+            IsReadable = text => WrongDevice.Parse(text) is not null,
+        },
+        Option(AdminEpoch.Option, "'ha takeover'", Permanent) with
+        {
+            IsReadable = text => AdminEpoch.Parse(text) is not null,
+        },
+        Option(HostRecord.Prefix + "*", "the membership", "until the node is removed") with
+        {
+            IsReadable = text => HostRecord.Parse(text) is not null,
+        },
+        Option(ConditionRecord.Prefix + "*", "the coordinator", "until the condition ends") with
+        {
+            IsReadable = text => ConditionRecord.Parse(text) is not null,
+        },
+        Option(Acknowledgment.Prefix + "*", "'ha conditions ack'", "until the condition ends") with
+        {
+            IsReadable = text => Acknowledgment.Parse(text) is not null,
+        },
+        Option(Procedure.Prefix + "*", "a procedure", "for an hour after its end, or a day after a failure") with
+        {
+            IsReadable = text => Procedure.Parse(text) is not null,
+        },
+        Option(NewResources.Option, "the scheduler", "until the new resources have run") with { AffectsPlans = true },
+        Option(WebRecords.TokenPrefix + "*", "'ha token'", Permanent),
+        Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
+        Option(JsonRecords.Prefix + "*", "a later release", Permanent),
+        .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,
+            LinkReport.Attribute, NodeConditions.PacemakerAttribute, NodeConditions.TakeoverAttribute),
+        .. Attributes("the membership", NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute),
+        .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
+        .. Attributes("the web UI", NodeConditions.CertificateAttribute, WebRecords.UrlAttribute),
+        .. Attributes("'ha node patch'", WitnessRules.PatchRequestAttribute),
+        .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
+        .. Attributes("a load balancer", "#balancer-*", "#replying-*"),
+        .. Attributes("a virtual IP", "vip-note-*", "virtual-router-*"),
+        .. Attributes("the daemon", NodeVersions.Attribute, ClusterTimeZone.Attribute, DaemonGraceReport.Attribute),
+        .. Attributes("fencing", WatchdogPromise.Attribute, SbdReport.Attribute, UnfencingReport.Attribute,
+            LateFencing.Attribute),
+        .. Attributes("the scheduler", FormerOrders.Attribute),
+        .. Attributes("the scheduler", DampenedValues.Prefix + "*", "last-failure-*#streak*").Select(kind => kind with { IsWritable = true }),
+        .. Attributes("the scheduler", ShutdownLocks.Attribute).Select(kind => kind with { Lifetime = "until the node returns" }),
+        .. Attributes("a load balancer", "#director-*"),
+        .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute, ClockConditions.Attribute),
+        .. Attributes("a procedure", RestartRequests.NodePrefix + "*"),
+        .. Attributes("a database agent", SwitchoverAnswer.Prefix + "*"),
+        .. Attributes(
+            "a virtual IP", RoutedAddressRules.SessionAttribute, RoutedAddressRules.OutageAttribute,
+            "#vip-unexported-*"),
+        .. DatabaseNames.AgentTypes.SelectMany(OfDatabase),
+    ];
+
+    /// <summary>Returns the kind of a record, or null if the name is not that of a record.</summary>
+    public static RecordKind? Find(RecordScope scope, string name) => Kinds.FirstOrDefault(kind =>
+        kind.Scope == scope && name.StartsWith(kind.Pattern[0])
+        && FileSystemName.MatchesSimpleExpression(kind.Pattern, name, ignoreCase: false));
+
+    /// <summary>Returns the records in cluster options.</summary>
+    public static IEnumerable<StoredRecord> OfCluster(Configuration configuration) =>
+        In(RecordScope.Cluster, "", configuration.Properties);
+
+    /// <summary>Returns all records.</summary>
+    public static IEnumerable<StoredRecord> Of(Cib cib) =>
+    [
+        .. OfCluster(cib.Configuration),
+        .. cib.Configuration.Nodes.SelectMany(node => In(RecordScope.Node, node.Name, node.Attributes)),
+        .. cib.Status.Nodes.SelectMany(node => In(RecordScope.Node, node.Name, node.Attributes)),
+    ];
+
+    /// <summary>Returns the kind of record that a change writes, or null if it writes none.</summary>
+    /// <remarks>An OCF agent may name its attributes after its resource, as in <c>redis-primary-status</c>. Such a name
+    /// is a record only if a built-in agent runs the resource that it ends with.</remarks>
+    public static RecordKind? WrittenBy(Cib cib, CibChange change)
+    {
+        var (kind, name) = change switch
+        {
+            CibChange.SetProperty set => (Find(RecordScope.Cluster, set.Name), set.Name),
+            CibChange.SetAttribute set => (Find(RecordScope.Node, set.Name), set.Name),
+            _ => (null, ""),
+        };
+        return kind is not null && IsNamedAfterResource(kind) && !HasResource(cib, kind, name) ? null : kind;
+    }
+
+    /// <summary>Returns the CIB without the cluster-wide records that no plan depends on.</summary>
+    public static Cib ForExport(Cib cib) => cib with
+    {
+        Configuration = cib.Configuration with
+        {
+            Properties = Without(
+                cib.Configuration.Properties, name => Find(RecordScope.Cluster, name) is { AffectsPlans: false }),
+        },
+    };
+
+    /// <summary>True if a node attribute is a record.</summary>
+    public static bool IsNodeRecord(Cib cib, string name) =>
+        WrittenBy(cib, new CibChange.SetAttribute("", name, "", IsPermanent: false, "")) is not null;
+
+    /// <summary>Returns the CIB without any records.</summary>
+    public static Cib WithoutRecords(Cib cib)
+    {
+        bool IsRecord(string name) => IsNodeRecord(cib, name);
+        return cib with
+        {
+            Configuration = cib.Configuration with
+            {
+                Properties = Without(cib.Configuration.Properties, name => Find(RecordScope.Cluster, name) is not null),
+                Nodes = [.. cib.Configuration.Nodes.Select(
+                    node => node with { Attributes = Without(node.Attributes, IsRecord) })],
+            },
+            Status = cib.Status with
+            {
+                Nodes = [.. cib.Status.Nodes.Select(
+                    node => node with { Attributes = Without(node.Attributes, IsRecord) })],
+            },
+        };
+    }
+
+    private static bool IsNamedAfterResource(RecordKind kind) =>
+        kind is { Scope: RecordScope.Node, Pattern: [not '#', .., '-', '*'] };
+
+    private static bool HasResource(Cib cib, RecordKind kind, string name) =>
+        cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Any(one =>
+            kind.Pattern[..^1] + one.Id == name && cib.Configuration.WithTemplate(one).Agent is { Class: "ha" });
+
+    private static ValueList<AttributeSet> Without(ValueList<AttributeSet> sets, Func<string, bool> isLeftOut) => sets
+        .Where(set => set.Values.IsEmpty || !set.Values.All(pair => isLeftOut(pair.Name)))
+        .Select(set => set with { Values = set.Values.Where(pair => !isLeftOut(pair.Name)).ToValueList() })
+        .ToValueList();
+
+    private static IEnumerable<StoredRecord> In(RecordScope scope, string node, ValueList<AttributeSet> sets) =>
+        from pair in sets.SelectMany(set => set.Values)
+        let kind = Find(scope, pair.Name)
+        where kind is not null && pair.Value is { Length: > 0 }
+        select new StoredRecord(kind, node, pair.Name, pair.Value!);
+
+    private static IEnumerable<RecordKind> OfDatabase(string type)
+    {
+        var owner = $"the agent ha:{type}";
+        string PatternOf(string word) => DatabaseNames.Of(type, word, "*");
+        string[] own = type switch { "mariadb" => s_mariadbAttributes, "redis" => ["joins"], _ => [] };
+        return
+        [
+            Option(PatternOf(DatabaseNames.Record), owner, Permanent) with
+            {
+                IsReadable = text => SyncRecord.TryParse(text, out _),
+            },
+            Option($"{type}-{DatabaseNames.AcceptLoss}*", owner, Permanent) with { IsWritable = true },
+            .. DatabaseRecords.Words.Select(word => Option(PatternOf(word), owner, Permanent)),
+            .. Attributes(owner, s_databaseAttributes.Concat(own).Select(PatternOf)),
+        ];
+    }
+
+    private static RecordKind Option(string pattern, string owner, string lifetime) =>
+        new(RecordScope.Cluster, pattern, owner, lifetime);
+
+    private static IEnumerable<RecordKind> Attributes(string owner, params IEnumerable<string> patterns) =>
+        patterns.Select(pattern => new RecordKind(RecordScope.Node, pattern, owner, WhileRunning));
+}

@@ -1,0 +1,75 @@
+using Ha.Actors.Membership;
+using Ha.Databases;
+using Ha.Health.Facts;
+using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
+
+namespace Ha.Health.Sources;
+
+/// <summary>What the database agents do not report as warnings themselves.</summary>
+internal static class DatabaseConditions
+{
+    public static readonly ConditionKind WritesBlocked = new("database-writes-blocked", Severity.Critical);
+    public static readonly ConditionKind RoleUnknown = new("database-role-unknown", Severity.Warning);
+    public static readonly ConditionKind Asynchronous = new("database-asynchronous", Severity.Info) { IsChosen = true };
+    public static readonly ConditionKind FailureLimit = new("database-failure-limit", Severity.Info) { IsChosen = true };
+
+    // A replica keeps replicating while its daemon restarts, and the new agent needs a moment to report that.
+    private const int ReportSeconds = 30;
+
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+        DatabaseView.All(input.Cib).SelectMany(database => Blocked(input, database).Concat(Of(database)));
+
+    private static IEnumerable<Condition> Blocked(HealthInput input, DatabaseView database)
+    {
+        if (!input.View.IsActive || database is not { Primary: { } primary, Record: { } record, ContinuesAlone: false })
+        {
+            return [];
+        }
+
+        var others = Witnesses.OtherNodes(input.Cib.Configuration).Select(node => node.Name).Except([primary]).ToList();
+        var absent = others.FindAll(node => !MayReplicate(database, node, input.Now));
+        var text = $"{database.Id} cannot commit writes, because too few replicas are connected to its primary on {primary}. Restore a replica, or set the resource parameter when_alone = go-on.";
+        return others.Count - absent.Count >= record.Needed ? []
+            : [WritesBlocked.Of(database.Id, text, $"ha why {database.Id}").CausedBy(absent.SelectMany(NodeConditions.KeysOf))];
+    }
+
+    private static bool MayReplicate(DatabaseView database, string node, long now)
+    {
+        if (database.Cib.Status.Find(node) is not { IsProcessUp: true } state)
+        {
+            return !MembershipRules.IsDown(database.Cib, node);
+        }
+
+        var isStopped = state.HistoryOf(database.Id) is { } history && ActivityChecks.Of(history) == Activity.Stopped
+            && history.Entries.All(entry => entry.Status != OperationStatus.Pending);
+        return database.Published(node, DatabaseNames.Lag) is not null
+            || (!isStopped && now - state.ProcessSince < ReportSeconds);
+    }
+
+    private static IEnumerable<Condition> Of(DatabaseView database)
+    {
+        var id = database.Id;
+        foreach (var server in database.Servers()
+            .Where(server =>
+                server.Role == "unknown" && database.Cib.Status.Find(server.Node) is { IsProcessUp: true }))
+        {
+            yield return RoleUnknown.Of(
+                id, $"{id} on {server.Node}: the agent has not yet reported whether the database server is a primary or a replica",
+                $"ha why {id}").CausedBy(ResourceConditions.KeysOf(id)) with { Part = server.Node };
+        }
+
+        if (DatabaseFileChecks.FiniteThreshold(database.Cib.Configuration, id) is { Value: var threshold })
+        {
+            yield return FailureLimit.Of(
+                id, $"{id} has migration-threshold = {threshold}, so refused promotions can stop a healthy replica and block commits.",
+                $"Set meta.migration-threshold = INFINITY for {id}.");
+        }
+
+        if (database.Parameter("synchronous") == "off" && database.Parameter("max_loss") is { } limit)
+        {
+            yield return Asynchronous.Of(
+                id, $"{id} replicates asynchronously, so a failover can lose transactions (max_loss = {limit}).");
+        }
+    }
+}

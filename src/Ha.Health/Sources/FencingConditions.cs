@@ -1,0 +1,119 @@
+using Ha.Health.Facts;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Resources.Fencing;
+
+namespace Ha.Health.Sources;
+
+/// <summary>Fencing that has failed, or would fail.</summary>
+internal static class FencingConditions
+{
+    public static readonly ConditionKind Failed = new("fencing-failed", Severity.Warning);
+    public static readonly ConditionKind NoWatchdog = new("watchdog-missing", Severity.Warning);
+    public static readonly ConditionKind NoDevice = new("fence-device-missing", Severity.Warning);
+    public static readonly ConditionKind Wrong = new("fence-device-wrong", Severity.Warning);
+    public static readonly ConditionKind GuestElsewhere = new("guest-on-other-hypervisor", Severity.Info);
+    public static readonly ConditionKind Sbd = new("sbd-failed", Severity.Warning);
+    public static readonly ConditionKind NotUnfenced = new("node-not-unfenced", Severity.Warning);
+    public static readonly ConditionKind AboutToReset = new("node-about-to-reset", Severity.Warning);
+
+    /// <summary>Returns the failed fencing of nodes that have not returned.</summary>
+    public static IEnumerable<Condition> Failures(HealthInput input) =>
+        from failed in HealthRules.FailedFencing(input.View, input.Plan)
+        select Failed.Of(failed.Target, $"Fencing of {failed.Target} failed: {failed.Error}", Advice(input, failed.Target));
+
+    /// <summary>Returns what would keep a node from being fenced or unfenced.</summary>
+    public static IEnumerable<Condition> Readiness(HealthInput input) =>
+    [
+        .. from node in input.Plan.Nodes
+           where node is { IsOnline: true, IsUnclean: false } && LacksWatchdog(input.Cib, node.Name)
+           select NoWatchdog.Of(
+               node.Name,
+               $"{node.Name} cannot be fenced. It has no fence device and has not reported a working watchdog. If it fails, no resource fails over until you confirm that it is powered off.",
+               $"ha check  (on {node.Name})"),
+        .. Uncovered(input.Cib),
+        .. from record in WrongDevice.AllOf(input.Cib.Configuration)
+           where input.Cib.Configuration.IsFencingEnabled && WrongDeviceRules.IsCurrent(input.Cib.Configuration, record)
+           select OfWrongDevice(input.Cib.Configuration, record) with { Part = record.Target },
+        .. input.Cib.Status.Nodes.Where(state => state.IsMember == true)
+            .SelectMany(state => Reported(input.Cib, state)),
+        .. from reset in LateFencing.ImminentResets(input.Cib.Status)
+           let target = reset.Target
+           where input.Cib.Status.Find(target) is { IsMember: true }
+           select AboutToReset.Of(
+               target,
+               $"{target} has rejoined, but a fence agent that {reset.Executor} started earlier may still reset {target}. No resource starts on {target} until that risk has passed.",
+               "ha fence history"),
+    ];
+
+    private static string Advice(HealthInput input, string target)
+    {
+        if (NodeExplanations.IsInMinority(input.View))
+        {
+            return "";
+        }
+
+        return input.Cib.Status.Find(target) is { Expected: "down" } && !HealthRules.IsLost(input.Plan, target)
+            ? $"{target} has shut down cleanly, so it needs no fencing now. 'ha fence history' shows when the attempt was made."
+            : $"Power off {target}, verify that it is off, then run 'ha node confirm-off {target}'.";
+    }
+
+    // True if the node's only fencing method is its own watchdog, and it has not published that the watchdog works.
+    private static bool LacksWatchdog(Cib cib, string node) => WatchdogPromise.IsUsable(cib.Configuration)
+        && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
+        && FencingDevices.Attempts(cib.Configuration, node).All(devices => devices.Any(FencingDevices.IsWatchdog));
+
+    private static Condition OfWrongDevice(Configuration configuration, WrongDevice record)
+    {
+        var (device, target) = record;
+        if (WrongDeviceRules.IsGuestElsewhere(configuration, record))
+        {
+            return GuestElsewhere.Of(device, $"{target} does not run on the hypervisor of the fence device {device}, so the cluster relies on another hypervisor's device to fence it.");
+        }
+
+        var effect = FencingDevices.Attempts(configuration, target).IsEmpty
+            ? $"No other device can fence {target}. If it fails, no resource fails over until you confirm that it is powered off."
+            : $"The cluster fences {target} with its other devices.";
+        return Wrong.Of(
+            device, $"The fence device {device} reported {target} as powered off while it was running, so its answer is not accepted. {effect}",
+            $"Correct the device's address or its plug for {target}, then run 'ha fence test'.");
+    }
+
+    private static IEnumerable<Condition> Uncovered(Cib cib)
+    {
+        if (cib.Configuration is { IsFencingEnabled: true, Nodes.Count: > 1, Resources.IsEmpty: false }
+            && Witnesses.OtherNodes(cib.Configuration).Select(node => node.Name)
+                .Where(name => FencingDevices.ConfiguredAttempts(cib.Configuration, name).IsEmpty).ToList()
+                is [_, ..] uncovered)
+        {
+            var isWatchdogOff = WatchdogPromise.ConfiguredTimeout(cib.Configuration) is not null
+                && !WatchdogPromise.ToleratesOneFailure(WatchdogPromise.VotesOf(cib));
+            yield return NoDevice.Of(
+                "",
+                $"No fence device covers {string.Join(", ", uncovered)}. If such a node fails, no resource fails over until you confirm that it is powered off."
+                    + (isWatchdogOff ? " Watchdog fencing is off, because the votes are distributed so that the failure of one node can cost quorum." : ""),
+                "ha fence targets");
+        }
+    }
+
+    private static IEnumerable<Condition> Reported(Cib cib, NodeState state)
+    {
+        if (SbdReport.ProblemOf(state) is { } problem)
+        {
+            yield return Sbd.Of(
+                state.Name,
+                $"{state.Name} starts no resources and cannot be fenced by fence_sbd, because {problem} on that node.",
+                $"ha check  (on {state.Name})");
+        }
+
+        if (UnfencingReport.Of(cib, state.Name) is { Problem.Length: > 0 } report)
+        {
+            yield return NotUnfenced.Of(
+                state.Name,
+                report.State == UnfencingState.CutOff
+                    ? $"{state.Name} cannot write to the shared storage, because {report.Problem}. It will be unfenced (given access again) once its resources have stopped."
+                    : $"{state.Name} is not unfenced (has not been given access to the shared storage) and starts no resources. Unfencing has not succeeded on {state.Name}, because {report.Problem}.",
+                $"ha fence test  (run on {state.Name} to check its access to the storage; the test fences no node)");
+        }
+    }
+}

@@ -1,0 +1,15 @@
+using Ha.InformationBase.Records;
+
+namespace Ha.Health.Sources;
+
+/// <summary>Procedures that have failed. Their client may have exited before it could show the error.</summary>
+internal static class ProcedureConditions
+{
+    public static readonly ConditionKind Failed = new("procedure-failed", Severity.Warning);
+
+    // A patch has conditions of its own.
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+        from one in Procedure.AllOf(input.Cib.Configuration)
+        where one.State == ProcedureStates.Failed && one.Kind != ProcedureNames.NodePatch
+        select Failed.Of(one.Key, one.Error, $"ha procedures cancel {one.Key}  (clears this warning)");
+}

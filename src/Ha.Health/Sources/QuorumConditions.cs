@@ -1,0 +1,66 @@
+using Ha.Actors.Messaging;
+using Ha.Actors.Replication;
+using Ha.Health.Alerts;
+using Ha.Health.Facts;
+using Ha.InformationBase.Model;
+
+namespace Ha.Health.Sources;
+
+/// <summary>Lost quorum, and problems with the connections between nodes.</summary>
+internal static class QuorumConditions
+{
+    public static readonly ConditionKind NoQuorum = new("no-quorum", Severity.Unknown);
+    public static readonly ConditionKind PeerProblem = new("peer-problem", Severity.Warning);
+    public static readonly ConditionKind LinkDown = new("link-down", Severity.Warning);
+
+    public static IEnumerable<Condition> Of(HealthInput input) => input.View.PeerProblems
+        .Select(problem => OfPeer(input.View.Self, problem))
+        .Concat(input.View.Epoch is EpochState.Inactive inactive
+            ? [WithoutQuorum(input.View, inactive)] : LinksOfOthers(input.Cib, input.View.Self));
+
+    /// <summary>Returns the keys of the problems that can keep a node out of the cluster.</summary>
+    public static IEnumerable<string> ObstaclesOf(ReplicaView view, string node) => view.PeerProblems
+        .Where(problem => problem.Node == node && problem.Kind != PeerProblemKind.LinkDown)
+        .Select(problem => OfPeer(view.Self, problem).Key);
+
+    private static Condition OfPeer(string self, PeerProblem problem) => problem.Kind == PeerProblemKind.LinkDown
+        ? OfLink(Sorted(self, problem.Node), problem.Text, "")
+            .CausedBy(NodeConditions.Down.KeyOf(problem.Node), NoQuorum.KeyOf())
+        : PeerProblem.Of(problem.Node, problem.Text) with { Part = OutageEvents.CodeOf(problem.Kind) };
+
+    private static Condition WithoutQuorum(ReplicaView view, EpochState.Inactive inactive)
+    {
+        var (running, nodes) = (HealthRules.RunningPeers(view), view.Cib.Configuration.Nodes);
+        var isOnlyCause = running.Count > 0 && !nodes.IsEmpty
+            && nodes.All(one => NodeExplanations.IsConnected(view, one.Name) || running.Contains(one.Name));
+        var text = isOnlyCause
+            ? $"No quorum, because this node cannot connect to {string.Join(" or ", running)} (a blocked port or a different cluster key, as reported above). "
+                + $"Do not confirm {string.Join(" or ", running)} as powered off (ha node confirm-off), because ha is still running there."
+            : inactive.Reason;
+        return NoQuorum.Of("", text)
+            .CausedBy(HealthRules.UnloggedFailures(view).Select(one => FencingConditions.Failed.KeyOf(one.Target)))
+            .CausedBy(view.PeerProblems.SelectMany(problem => ObstaclesOf(view, problem.Node)));
+    }
+
+    // This node's own links are among its peer problems.
+    private static IEnumerable<Condition> LinksOfOthers(Cib cib, string self)
+    {
+        var others = cib.Status.Nodes
+            .Where(state => state is { IsMember: true, IsProcessUp: true } && state.Name != self)
+            .ToDictionary(state => state.Name, StringComparer.Ordinal);
+        return others.Values
+            .SelectMany(
+                state => LinkReport.PeersOf(state).Where(others.ContainsKey), (one, peer) => Sorted(one.Name, peer))
+            .Distinct()
+            .Select(link => OfLink(
+                link,
+                $"A network link between {link.One} and {link.Other} is down or blocked. Both nodes are still members.",
+                $"Run 'ha status' on {link.One} and {link.Other} for details."));
+    }
+
+    private static Condition OfLink((string One, string Other) link, string text, string next) =>
+        LinkDown.Of(link.One, text, next) with { Part = link.Other };
+
+    private static (string One, string Other) Sorted(string one, string other) =>
+        string.CompareOrdinal(one, other) < 0 ? (one, other) : (other, one);
+}

@@ -1,0 +1,155 @@
+using Ha.Health.Facts;
+using Ha.InformationBase.Model;
+using Ha.Policy;
+using Ha.Policy.Live;
+
+namespace Ha.Health.Sources;
+
+/// <summary>Resources that do not run as configured.</summary>
+internal static class ResourceConditions
+{
+    public static readonly ConditionKind Down = new("resource-down", Severity.Critical);
+    public static readonly ConditionKind Degraded = new("resource-degraded", Severity.Warning);
+    public static readonly ConditionKind Restarting = new("resource-restarting", Severity.Warning);
+    public static readonly ConditionKind NotStopped = new("resource-not-stopped", Severity.Warning);
+    public static readonly ConditionKind Unstable = new("resource-unstable", Severity.Warning);
+    public static readonly ConditionKind FailureIgnored = new("failure-ignored", Severity.Warning);
+    public static readonly ConditionKind AgentWarning = new("agent-warning", Severity.Warning);
+
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+    [
+        .. RestartRequests.Of(input.Cib.Configuration)
+            .Select(one => Restarting.Of(one.Id, $"{one.Id} is being restarted", "ha events -f")),
+        .. NotAsConfigured(input),
+        .. StillRunning(input.Cib, input.Plan),
+        .. from kept in input.Plan.Resources
+           where !kept.RunsWithout.IsEmpty
+           let missing = CauseText.Join(kept.RunsWithout)
+           select Degraded.Of(
+               kept.Id,
+               $"{kept.Id} keeps running without the newly added {missing}, which can run on no node. Until that changes, {kept.Id} cannot restart or fail over.",
+               $"ha why {kept.RunsWithout[0]}") with { Part = kept.RunsWithout[0] },
+        .. AfterFailures(input.Cib, input.Plan, input.Now),
+        .. from note in AgentNotes.Of(input.Cib)
+           let id = note.ResourceId
+           select AgentWarning.Of(id, $"{id} on {note.Node}: {note.Text}", $"ha why {id}").CausedBy(KeysOf(id))
+               with { Part = note.Node },
+    ];
+
+    /// <summary>Returns the keys of the conditions that say that a resource does not run as configured.</summary>
+    public static IEnumerable<string> KeysOf(string resource) => [Down.KeyOf(resource), Degraded.KeyOf(resource)];
+
+    /// <summary>Returns the action that the resource's cause is the reason for, such as "will be restarted". Returns
+    /// null if the cause explains the present state.</summary>
+    public static string? PlannedChange(ResourcePlan resource)
+    {
+        if (resource is not { ActiveOn: [var node], FailedOn.IsEmpty: true, Instances.IsEmpty: true }
+            || resource.Code is Cause.Running or Cause.WaitsForFencing or Cause.NodeUnclean)
+        {
+            return null;
+        }
+
+        var steps = resource.Steps.Where(step => step.CanRun).ToList();
+        var start = steps.Find(step => step.Task is OperationName.Start or OperationName.MigrateFrom);
+        bool IsCauseOf(string task) => steps.Exists(step => step.Task == task && step.Why.Text == resource.Text);
+        return IsCauseOf(OperationName.Stop)
+            ? start is null ? "will be stopped" : start.Node == node ? "will be restarted" : $"will move to {start.Node}"
+            : IsCauseOf(OperationName.ReloadAgent) ? "will be reloaded"
+            : null;
+    }
+
+    private static IEnumerable<Condition> NotAsConfigured(HealthInput input)
+    {
+        // A stopped fence device is no outage: it is only not monitored, and nodes can still use it.
+        var services = input.Cib.Configuration.Resources.SelectMany(ResourceTree.Of)
+            .Where(one => one is Primitive { IsFencingDevice: false }).Select(one => one.Id).ToHashSet();
+        var causes = new Lazy<ResourceCauseKeys>(() => new ResourceCauseKeys(input));
+        var failures = new Lazy<ILookup<string, string>>(
+            () => FailCounts.Of(input.Cib).ToLookup(one => one.Resource, one => one.Node));
+        foreach (var planned in input.Plan.Resources)
+        {
+            var (id, resource) = (planned.Id, HealthRules.WithLocalResults(input.View, planned, input.Local));
+            var isDown = services.Contains(id) && HealthRules.IsDown(input.View, input.Plan, resource, input.Local);
+            if (!isDown && !HasProblem(planned))
+            {
+                continue;
+            }
+
+            var change = HasProblem(planned) ? PlannedChange(planned) : null;
+            var state = string.Join(" and ", new[] { isDown ? "is down" : null, change }.OfType<string>());
+            var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
+            var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
+            state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
+            reason = planned.NextAttempt is var (node, at) ? RetryText(input, id, node, at)
+                : reason + EarlierFailure(input.Cib, id, planned.Targets.Intersect(failedOn));
+            yield return (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}")
+                .CausedBy(causes.Value.Of(planned));
+        }
+    }
+
+    /// <summary>Returns a sentence to append during a new attempt, whose plan omits why the last one failed.</summary>
+    internal static string EarlierFailure(Cib cib, string id, IEnumerable<string> nodes) => (
+        from node in nodes
+        let failure = ActivityChecks.LastFailure(cib.Status.Find(node)?.HistoryOf(id))
+        where failure is { Operation: OperationName.Start or OperationName.Promote, ExitReason: not "" }
+        select $". The last attempt on {node} failed: {failure.ExitReason}").FirstOrDefault("");
+
+    private static string RetryText(HealthInput input, string id, string node, long at)
+    {
+        var failure = ActivityChecks.LastFailure(input.Cib.Status.Find(node)?.HistoryOf(id));
+        var cause = failure?.ExitReason is [_, ..] reason ? reason : $"its {failure?.Operation} operation failed";
+        return $"{cause}. The next attempt is on {node} in {Math.Max(0, at - input.Now)} s. To retry now, run 'ha cleanup {id}'";
+    }
+
+    private static bool HasProblem(ResourcePlan resource) => resource.IsWanted && resource.Code switch
+    {
+        Cause.None or Cause.MaintenanceCluster or Cause.TargetUnpromoted => false,
+        Cause.Running => resource.InFlight?.Task is OperationName.Start or OperationName.Stop,
+        _ => true,
+    };
+
+    // Explains an outage that the scheduler does not know about.
+    private static string UnplannedReason(HealthInput input, ResourcePlan resource) => resource switch
+    {
+        { FailedOn.IsEmpty: false } => $"it has failed on {CauseText.Join(resource.FailedOn)}",
+        _ when input.Local.HasStopped(resource.Id) => $"{input.View.Self} stopped it while it had no quorum",
+        { ActiveOn.IsEmpty: true } => "it runs on no node",
+        _ when HealthRules.LacksPromotion(resource) => "none of its instances is promoted",
+        _ => $"it was started on {CauseText.Join(resource.ActiveOn)}, but is not known to serve clients",
+    };
+
+    private static IEnumerable<Condition> StillRunning(Cib cib, Plan plan)
+    {
+        if (!HealthRules.IsInMaintenance(cib))
+        {
+            return HealthRules.UnstoppableResources(cib, plan).Select(one => NotStopped.Of(
+                one.Id,
+                $"{one.Id} should be stopped, but may still be running on {string.Join(", ", one.ActiveOn)}, and the cluster is not stopping it. "
+                    + "Possible causes are a failed stop and maintenance mode; the command ha why shows the actual cause.",
+                $"ha why {one.Id}"));
+        }
+
+        var configured = cib.Configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id).ToHashSet();
+        var removed = plan.Resources.Where(one => !one.ActiveOn.IsEmpty && !configured.Contains(one.Id));
+        return removed.Select(one => NotStopped.Of(
+            one.Id,
+            $"{one.Id} was removed from the configuration, but still runs on {string.Join(", ", one.ActiveOn)}. It will be stopped when maintenance mode ends.",
+            $"ha why {one.Id}"));
+    }
+
+    private static IEnumerable<Condition> AfterFailures(Cib cib, Plan plan, long now) =>
+    [
+        .. from failed in HealthRules.IgnoredFailures(cib, plan)
+           let id = failed.Resource
+           select FailureIgnored.Of(
+               id, $"The monitor of {id} fails on {failed.Node}, but the cluster is configured to ignore the failure.",
+               $"ha restart {id}  (run this to recover {id})") with { Part = failed.Node },
+        .. from failed in FailureStreaks.RecentlyRestarted(cib, now).Distinct()
+           join resource in plan.Resources on failed.Resource equals resource.Id
+           where resource.ActiveOn.Contains(failed.Node)
+           select Unstable.Of(
+               resource.Id,
+               $"{resource.Id} is running again on {failed.Node}, but is unstable. It has just failed there {failed.Count} times in a row.",
+               $"ha why {resource.Id}"),
+    ];
+}
