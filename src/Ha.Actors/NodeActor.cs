@@ -62,8 +62,8 @@ public sealed record NodePorts(
     /// <summary>Returns true if probes use the compact log entries.</summary>
     public Func<Cib, bool> MayBatchProbes { get; init; } = static _ => false;
 
-    /// <summary>The disk whose free space the node reports, or null for none.</summary>
-    public StateDisk? Disk { get; init; }
+    /// <summary>What the node publishes in addition to its grace time and the state of sbd.</summary>
+    public IReadOnlyList<ReportSource> Reports { get; init; } = [];
 
     /// <summary>Returns true while the daemon is about to deliver alerts. A node that is shutting down waits for the
     /// delivery, because the next coordinator would send the alerts again. The wait is short, even if a recipient does
@@ -82,6 +82,7 @@ public sealed class NodeActor : UntypedActor
     private readonly NodePorts _ports;
     private readonly IActorRef _replica;
     private readonly IActorRef _executor;
+    private readonly IActorRef _reports;
     private readonly IActorRef? _watchdog;
     private readonly IActorRef? _checks;
     private readonly IActorRef? _readiness;
@@ -102,20 +103,15 @@ public sealed class NodeActor : UntypedActor
         var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, actorPorts)), "executor");
         var power = Context.ActorOf(Props.Create(() => new PowerStatusActor(replica, actorPorts)), "power");
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, power, actorPorts)), "fencer");
-        Context.ActorOf(Props.Create(() => new DaemonGraceActor(replica, actorPorts)), "grace");
+        ReportSource[] sources = [.. ports.Reports, HostSources.Grace, HostSources.Sbd(ports.SbdProblem)];
+        _reports = Context.ActorOf(Props.Create(() => new ReportActor(replica, incarnation, sources)), "reports");
         if (ports.Watchdog is { } watchdog)
         {
             _watchdog = Context.ActorOf(
                 Props.Create(() => new WatchdogActor(replica, actorPorts, watchdog)), "watchdog");
         }
 
-        Context.ActorOf(Props.Create(() => new SbdActor(replica, actorPorts)), "sbd");
         Context.ActorOf(Props.Create(() => new UnfencingActor(replica, actorPorts)), "unfencing");
-        if (ports is { Disk: { } disk, Config: var config })
-        {
-            Context.ActorOf(Props.Create(() => new HostReportActor(replica, config, disk)), "reports");
-        }
-
         if (ports.Members is { } members)
         {
             Context.ActorOf(Props.Create(() => new MembershipActor(replica, members, incarnation)), "membership");
@@ -153,6 +149,9 @@ public sealed class NodeActor : UntypedActor
                 break;
             case ObserveNow:
                 _readiness?.Forward(message);
+                break;
+            case ReportsChanged:
+                _reports.Forward(message);
                 break;
             case ExecutorIdle:
                 _watchdog?.Forward(message);

@@ -248,6 +248,7 @@ public sealed partial class SimulatedCluster : IDisposable
             Fail = reason => Violate($"the daemon on {name} exited: {reason}"),
             End = running.End,
             SbdProblem = devices => Task.FromResult(devices.IsEmpty ? "" : host.SbdProblem),
+            Reports = host.Reports,
             MayBatchProbes = _ => Knobs.BatchesProbes,
             InheritsResources = host.Truth.Started.MayRunAny,
             Started = host.Truth.Definitions,

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.Health.Facts;
 using Ha.Simulation.Daemons;
 using Ha.Simulation.Engine;
@@ -58,6 +59,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
 
     /// <summary>Why <c>fence_sbd</c> could not reset this host; empty if it could.</summary>
     public string SbdProblem { get; set; } = "";
+
+    /// <summary>Further facts that this host's next daemon publishes.</summary>
+    public IReadOnlyList<ReportSource> Reports { get; set; } = [];
 
     /// <summary>The total offset by which the host's wall clock has been stepped.</summary>
     public TimeSpan WallClockJump { get; internal set; }

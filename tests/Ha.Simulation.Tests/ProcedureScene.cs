@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Health;
@@ -101,7 +102,7 @@ internal sealed class ProcedureScene : IDisposable
 
     private IEnumerable<CibChange?> Reports(SimulatedHost host, ReplicaView view)
     {
-        yield return NodeBuild.Pending(view, FeatureLevels.Attribute, host.Name == _older ? "2" : "3");
+        yield return ReportRules.Pending(view, FeatureLevels.Attribute, host.Name == _older ? "2" : "3");
         if (DatabaseView.Find(view.Cib, "db") is not { } database)
         {
             yield break;
@@ -111,10 +112,10 @@ internal sealed class ProcedureScene : IDisposable
         var request = database.Published(host.Name, "request");
         yield return isPrimary && database.Record?.Primary != host.Name
             ? new CibChange.SetProperty("mariadb-record-db", $"5 7 {host.Name} 1 2:0/0 n2", "") : null;
-        yield return NodeBuild.Pending(view, "master-db", isPrimary ? "1000" : "100");
-        yield return NodeBuild.Pending(view, "mariadb-primary-db", isPrimary ? "ready" : null);
-        yield return NodeBuild.Pending(view, "mariadb-lag-db", runs && !isPrimary && request is null ? "0" : null);
-        yield return NodeBuild.Pending(view, "mariadb-kept-db", $"/old-{_copies.GetValueOrDefault(host.Name)}");
+        yield return ReportRules.Pending(view, "master-db", isPrimary ? "1000" : "100");
+        yield return ReportRules.Pending(view, "mariadb-primary-db", isPrimary ? "ready" : null);
+        yield return ReportRules.Pending(view, "mariadb-lag-db", runs && !isPrimary && request is null ? "0" : null);
+        yield return ReportRules.Pending(view, "mariadb-kept-db", $"/old-{_copies.GetValueOrDefault(host.Name)}");
 
         var (daemon, now) = ((host.Name, host.Incarnation), Cluster.Scheduler.Now);
         if (request is not null && !_requestedAt.TryAdd(daemon, now) && now - _requestedAt[daemon] > s_requestTime)
@@ -122,7 +123,7 @@ internal sealed class ProcedureScene : IDisposable
             _requestedAt.Remove(daemon);
             Served.AddRange(AgentsGiveUp ? [] : [$"{request} {host.Name}{(isPrimary ? " as primary" : "")}"]);
             _copies[host.Name] = Served.Count(one => one == $"reclone {host.Name}");
-            yield return NodeBuild.Pending(view, "mariadb-request-db", null);
+            yield return ReportRules.Pending(view, "mariadb-request-db", null);
         }
     }
 }

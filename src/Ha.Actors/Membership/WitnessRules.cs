@@ -1,4 +1,4 @@
-using Ha.Actors.Execution;
+using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -11,22 +11,13 @@ public static class WitnessRules
     /// <summary>The attribute with which a witness asks for its turn in <c>ha node patch</c>.</summary>
     public const string PatchRequestAttribute = "#patch-request";
 
-    // These describe only the witness itself. Other attributes, such as the time zone, affect the other nodes.
-    private static readonly string[] s_ownAttributes =
-    [
-        NodeVersions.Attribute, NodeVersions.LevelAttribute, DiskReport.Attribute, LinkReport.Attribute,
-        DaemonGraceReport.Attribute, SbdReport.Attribute, FailingAlerts.Attribute, LeaveMachine.Attribute,
-        NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute, "maintenance", "#ha-completes-restarts",
-        "#pacemaker-running", "#web-certificate", "#local-event", PatchRequestAttribute,
-    ];
-
     /// <summary>Returns true if a restricted witness may propose the change.</summary>
     public static bool MayPropose(string witness, CibChange change) => change switch
     {
         CibChange.ReportNode report => report.Node == witness,
         CibChange.LeaveNode leave => leave.Node == witness,
         CibChange.SetAttribute { IsPermanent: false } set =>
-            set.Node == witness && (set.Value is null || s_ownAttributes.Contains(set.Name)),
+            set.Node == witness && (set.Value is null || NodeRecords.IsWritableByWitness(set.Name)),
         _ => false,
     };
 

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Health.Facts;
@@ -37,7 +38,7 @@ internal static class SettledRules
     /// <summary>Returns false for the changes that agents and daemons also make in an idle cluster.</summary>
     public static bool IsActivity(CibChange change) => change switch
     {
-        CibChange.SetProperty set => Records.RecordRegistry.Find(Records.RecordScope.Cluster, set.Name) is null,
+        CibChange.SetProperty set => RecordRegistry.Find(RecordScope.Cluster, set.Name) is null,
         _ => change is not (CibChange.SetAttribute { IsPermanent: false } or CibChange.CheckDigest),
     };
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -157,7 +158,7 @@ internal static class FeatureLevels
             return level;
         }
 
-        if (node.Attributes.FindFirst(NodeBuild.RestartAttribute) is not null)
+        if (node.Attributes.FindFirst(NodeRecords.CompletesRestarts) is not null)
         {
             return LastUnpublished;
         }

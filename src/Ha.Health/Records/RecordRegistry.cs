@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Ha.Actors.Membership;
+using Ha.Actors.Reports;
 using Ha.Databases;
 using Ha.Health.Sources;
 using Ha.InformationBase.Checks;
@@ -9,6 +10,7 @@ using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Live;
 using Ha.Resources.Agents.Vip.Bgp;
+using static Ha.InformationBase.Records.RecordKind;
 
 namespace Ha.Health.Records;
 
@@ -19,7 +21,6 @@ namespace Ha.Health.Records;
 internal static class RecordRegistry
 {
     private const string Permanent = "permanent";
-    private const string WhileRunning = "until the node's daemon restarts";
 
     private static readonly string[] s_databaseAttributes =
     [
@@ -82,18 +83,13 @@ internal static class RecordRegistry
         Option(WebRecords.TokenPrefix + "*", "'ha token'", Permanent),
         Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
         Option(JsonRecords.Prefix + "*", "a later release", Permanent),
-        .. Attributes("the daemon", FeatureLevels.Attribute, NodeBuild.RestartAttribute, DiskReport.Attribute,
-            LinkReport.Attribute, NodeConditions.PacemakerAttribute, NodeConditions.TakeoverAttribute),
-        .. Attributes("the membership", NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute),
-        .. Attributes("alerts", CibChange.AlertCursorAttribute, FailingAlerts.Attribute, "#local-event"),
-        .. Attributes("the web UI", NodeConditions.CertificateAttribute, WebRecords.UrlAttribute),
-        .. Attributes("'ha node patch'", WitnessRules.PatchRequestAttribute),
+        .. NodeRecords.Kinds,
+        .. Attributes("alerts", CibChange.AlertCursorAttribute),
+        .. Attributes("the web UI", WebRecords.UrlAttribute),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
         .. Attributes("a load balancer", "#balancer-*", "#replying-*"),
         .. Attributes("a virtual IP", "vip-note-*", "virtual-router-*"),
-        .. Attributes("the daemon", NodeVersions.Attribute, ClusterTimeZone.Attribute, DaemonGraceReport.Attribute),
-        .. Attributes("fencing", WatchdogPromise.Attribute, SbdReport.Attribute, UnfencingReport.Attribute,
-            LateFencing.Attribute),
+        .. Attributes("fencing", WatchdogPromise.Attribute, UnfencingReport.Attribute, LateFencing.Attribute),
         .. Attributes("the scheduler", FormerOrders.Attribute),
         .. Attributes("the scheduler", DampenedValues.Prefix + "*", "last-failure-*#streak*").Select(kind => kind with { IsWritable = true }),
         .. Attributes("the scheduler", ShutdownLocks.Attribute).Select(kind => kind with { Lifetime = "until the node returns" }),
@@ -209,7 +205,4 @@ internal static class RecordRegistry
 
     private static RecordKind Option(string pattern, string owner, string lifetime) =>
         new(RecordScope.Cluster, pattern, owner, lifetime);
-
-    private static IEnumerable<RecordKind> Attributes(string owner, params IEnumerable<string> patterns) =>
-        patterns.Select(pattern => new RecordKind(RecordScope.Node, pattern, owner, WhileRunning));
 }

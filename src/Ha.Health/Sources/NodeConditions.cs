@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
@@ -9,16 +10,6 @@ namespace Ha.Health.Sources;
 /// <summary>Nodes that cannot run resources, or soon may not.</summary>
 internal static class NodeConditions
 {
-    /// <summary>The attribute of a node whose daemon has found Pacemaker running. Its value is the path of
-    /// Pacemaker's own crm_attribute.</summary>
-    public const string PacemakerAttribute = "#pacemaker-running";
-
-    /// <summary>The attribute of a node that a takeover has started, until it has a configuration.</summary>
-    public const string TakeoverAttribute = "#takeover-unfinished";
-
-    /// <summary>The attribute that says why a node's web certificate must be replaced.</summary>
-    public const string CertificateAttribute = "#web-certificate";
-
     /// <summary>Unclean, offline or pending. A failed node passes through all three, which is one problem.</summary>
     public static readonly ConditionKind Down = new("node-down", Severity.Warning);
     public static readonly ConditionKind Drained = new("node-drained", Severity.Warning);
@@ -106,7 +97,7 @@ internal static class NodeConditions
 
     private static IEnumerable<Condition> SecondManagers(Cib cib) =>
         from state in cib.Status.Nodes
-        let tool = state.Attributes.FindFirst(PacemakerAttribute)?.Value
+        let tool = state.Attributes.FindFirst(NodeRecords.Pacemaker)?.Value
         where state.IsProcessUp == true && tool is not null
         select Pacemaker.Of(
             state.Name, $"Pacemaker is running on {state.Name} beside ha, and can start a second copy of a resource.",
@@ -114,7 +105,7 @@ internal static class NodeConditions
             + "Then run 'systemctl stop pacemaker' and 'systemctl mask pacemaker', in that order.");
 
     private static IEnumerable<Condition> Takeovers(Cib cib) =>
-        cib.Status.Nodes.Where(state => state.Attributes.FindFirst(TakeoverAttribute) is not null).Take(1).Select(_ =>
+        cib.Status.Nodes.Where(state => state.Attributes.FindFirst(NodeRecords.Takeover) != null).Take(1).Select(_ =>
             Takeover.Of("", "The takeover from Pacemaker is unfinished, so nothing manages the resources.", "Run 'ha takeover' on all nodes."));
 
     private static IEnumerable<Condition> FullDisks(Cib cib) =>
@@ -128,7 +119,7 @@ internal static class NodeConditions
 
     private static IEnumerable<Condition> Certificates(Cib cib) =>
         from state in cib.Status.Nodes
-        let problem = state.Attributes.FindFirst(CertificateAttribute)?.Value
+        let problem = state.Attributes.FindFirst(NodeRecords.Certificate)?.Value
         where problem is not null && state is { IsMember: true, IsProcessUp: true }
         select Certificate.Of(
             state.Name, $"On {state.Name}, the TLS certificate {problem}. The web UI or the metrics endpoint uses it.",

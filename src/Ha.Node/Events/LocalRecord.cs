@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ha.Actors.Reports;
 using Ha.Api.Replies;
 using Ha.Health.Facts;
 using Ha.Hocon;
@@ -18,7 +19,7 @@ internal sealed record LocalRecord(long Id, string Kind, string Node, string Res
 {
     /// <summary>The transient node attribute through which a node commits a record, so that every node adds it to its
     /// history. Older releases store the attribute and ignore it.</summary>
-    public const string Attribute = "#local-event";
+    public const string Attribute = NodeRecords.LocalEvent;
 
     /// <summary>See <see cref="EventReply.Code"/>.</summary>
     public string? Code { get; init; }

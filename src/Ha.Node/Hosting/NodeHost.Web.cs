@@ -17,7 +17,7 @@ internal sealed partial class NodeHost
             if (_webUi is { IsListening: true } && _settings.Page.Listen is { } listen && View.IsActive)
             {
                 _webUrl = WebAddress.Of(listen, certificate.ConfiguredNames(), View.Cib.Configuration, _settings.Name);
-                AnnounceBuild();
+                OnReportsChanged();
             }
 
             await tokens.Run();

@@ -10,7 +10,6 @@ using Ha.Actors.Fencing;
 using Ha.Actors.Messaging;
 using Ha.Actors.Readiness;
 using Ha.Actors.Replication;
-using Ha.Actors.Reports;
 using Ha.Actors.Runtime;
 using Ha.Balancing;
 using Ha.Engine;
@@ -35,7 +34,6 @@ using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Readiness;
-using Ha.Resources.Secrets;
 
 namespace Ha.Node.Hosting;
 
@@ -86,19 +84,14 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly ILoggingAdapter _log;
     private readonly IActorRef _node;
     private readonly string _incarnation = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
-    private readonly string _version = NodeBuild.Version;
     private readonly NodeWatchdog? _watchdog;
     // The monotonic timestamp since which the node has been without an active epoch; 0 while it is in one.
     private long _inactiveAt = TimeProvider.System.GetTimestamp();
     private volatile bool _isAllStopped;
     private volatile bool _mayDisarm;
-    private volatile string? _pacemakerTool;
-    private volatile string? _certificateProblem;
-    private volatile bool _isTakenOver;
     private volatile bool _dropsWatchdog;
     private bool _isLeaveRequested;
     private readonly Func<Cib, bool> _mayRunResources;
-    private bool _isPublishingVersion;
     private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ApiRoutes? _routes;
     private ApiServer? _api;
@@ -128,7 +121,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var secrets = OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
         _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
-        _deliveries = new FailureTrackingReceiver(_receivers, TimeProvider.System, AnnounceBuild);
+        _deliveries = new FailureTrackingReceiver(_receivers, TimeProvider.System, OnReportsChanged);
         _quietLog = new QuietLogTimer(TimeProvider.System, SignalChange);
         (_alerts, _localEvents, _stateTimes) = CreateReporting();
         _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, AlertTotals);
@@ -202,8 +195,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _ = _engine?.Supervise(IsWithoutEngine, s_engineInterval, text => _log.Warning(text), _end.Task);
         StartDrivingProcedures();
         StartReportingConditions();
-        _ = WatchForPacemaker();
-        _ = Task.Run(WatchCertificate, CancellationToken.None);
         _ = Task.Run(ShareWebAccess, CancellationToken.None);
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         await StartupWaits.Loaded(this, _initialView, End);
@@ -308,7 +299,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Fail = Exit,
             Watchdog = _watchdog,
             SbdProblem = devices => Task.Run(() => sbd.Problem(devices, _settings.Name, CancellationToken.None)),
-            Disk = new StateDisk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
+            Reports = ReportSources(),
             Probes = new HostProbes(_systemd, _builtIn, _settings.OcfRoot, _settings.InitDirectory)
             {
                 Secrets = OpenSecrets(),
@@ -324,10 +315,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private bool IsUnplugged() =>
         View.Cib.Status.Nodes.Any(node => node.Name != _settings.Name && node.IsMember == true)
         && !LocalAddresses.HasCarrier(_link.RingAddresses);
-
-    // Root may also use the blocks that the file system reserves.
-    private static long FreeBytes(string directory) => Environment.IsPrivilegedProcess
-        ? new DriveInfo(directory).TotalFreeSpace : new DriveInfo(directory).AvailableFreeSpace;
 
     private void SubscribeToActors()
     {
@@ -452,7 +439,6 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         }
 
         SignalChange();
-        AnnounceBuild();
     }
 
     private void SignalChange() => Interlocked.Exchange(

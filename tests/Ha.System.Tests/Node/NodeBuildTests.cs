@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
@@ -11,9 +12,9 @@ public sealed class NodeBuildTests
     public async Task It_is_said_once_and_shown_while_builds_differ()
     {
         await using var node = await TestNode.Start();
-        var change = Assert.IsType<CibChange.SetAttribute>(NodeBuild.PendingAnnouncement(node.View, "1.2.3"));
+        var change = Assert.IsType<CibChange.SetAttribute>(ReportRules.Pending(node.View, NodeVersions.Attribute, "1.2.3"));
         await node.Propose(change, "n1", TimeSpan.FromSeconds(1), CancellationToken.None);
-        Assert.Null(NodeBuild.PendingAnnouncement(node.View, "1.2.3"));
+        Assert.Null(ReportRules.Pending(node.View, NodeVersions.Attribute, "1.2.3"));
         Assert.DoesNotContain("runs", (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
 
         var ticket = new CibChange.SetTicket("t", [new NameValue("granted", "true")], "");
@@ -28,7 +29,7 @@ public sealed class NodeBuildTests
     public async Task Who_is_in_no_epoch_says_nothing()
     {
         await using var node = await TestNode.Start();
-        Assert.Null(NodeBuild.PendingAnnouncement(
-            node.View with { Epoch = new EpochState.Inactive("x", false, TimeSpan.Zero) }, "1.2.3"));
+        Assert.Null(ReportRules.Pending(
+            node.View with { Epoch = new EpochState.Inactive("x", false, TimeSpan.Zero) }, NodeVersions.Attribute, "1.2.3"));
     }
 }

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
+using Ha.Actors.Reports;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
@@ -51,12 +52,12 @@ public sealed class ConditionTests
         ["host-restarting/n3"] = Host((record, now) => record with { Crashes = [now - 40, now - 20, now] }),
         ["node-drained/n3"] = Commands("attribute n3 standby on", "attribute n3 standby -"),
         ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
-        ["pacemaker-running/n3"] = Attribute(NodeConditions.PacemakerAttribute, "true"),
-        ["takeover-unfinished"] = Attribute(NodeConditions.TakeoverAttribute, "true"),
+        ["pacemaker-running/n3"] = Attribute(NodeRecords.Pacemaker, "true"),
+        ["takeover-unfinished"] = Attribute(NodeRecords.Takeover, "true"),
         ["host-clock-differs/n3"] = Attribute(ClockConditions.Attribute, "900"),
         ["cluster-clock-wrong"] = Commands("transient n1 #clock-offset 900; transient n2 #clock-offset 900; transient n3 #clock-offset 901", "property ha-record-clock-correction 900"),
         ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
-        ["certificate-expiry/n3"] = Attribute(NodeConditions.CertificateAttribute, "expired"),
+        ["certificate-expiry/n3"] = Attribute(NodeRecords.Certificate, "expired"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
         ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),
         ["resource-down/web"] = Commands("lose n2", "settle"),

@@ -6,6 +6,7 @@ using Ha.Databases;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Mariadb;
 using Ha.Node.Api;

@@ -1,7 +1,7 @@
-namespace Ha.Health.Records;
+namespace Ha.InformationBase.Records;
 
 /// <summary>Where a record is stored.</summary>
-internal enum RecordScope
+public enum RecordScope
 {
     /// <summary>In a cluster option, which survives restarts and <c>ha apply</c>.</summary>
     Cluster,
@@ -10,12 +10,12 @@ internal enum RecordScope
     Node,
 }
 
-/// <summary>A kind of internal state in the CIB. Its name and its text are a stored format.</summary>
+/// <summary>A kind of public state in the CIB. Its name and its text are a stored format.</summary>
 /// <param name="Scope">Where it is stored.</param>
 /// <param name="Pattern">The name. A * stands for any text, such as a resource ID.</param>
 /// <param name="Owner">What writes it, for display.</param>
 /// <param name="Lifetime">When it is removed, for display.</param>
-internal sealed record RecordKind(RecordScope Scope, string Pattern, string Owner, string Lifetime)
+public sealed record RecordKind(RecordScope Scope, string Pattern, string Owner, string Lifetime)
 {
     /// <summary>True for a cluster option that plans depend on. An export keeps it, so that <c>ha simulate</c> agrees
     /// with the cluster.</summary>
@@ -26,7 +26,14 @@ internal sealed record RecordKind(RecordScope Scope, string Pattern, string Owne
 
     /// <summary>Returns false for a text that the owner cannot parse.</summary>
     public Func<string, bool> IsReadable { get; init; } = static _ => true;
+
+    /// <summary>True for a transient attribute that a witness may set on itself.</summary>
+    public bool IsWritableByWitness { get; init; }
+
+    /// <summary>Returns the kinds of an owner's transient node attributes.</summary>
+    public static IEnumerable<RecordKind> Attributes(string owner, params IEnumerable<string> patterns) =>
+        patterns.Select(pattern => new RecordKind(RecordScope.Node, pattern, owner, "until the node's daemon restarts"));
 }
 
 /// <summary>A record in the CIB. <c>Node</c> is empty for a cluster option.</summary>
-internal sealed record StoredRecord(RecordKind Kind, string Node, string Name, string Value);
+public sealed record StoredRecord(RecordKind Kind, string Node, string Name, string Value);

@@ -1,0 +1,67 @@
+using Akka.Actor;
+using Ha.Actors.Membership;
+using Ha.Actors.Reports;
+using Ha.Engine;
+using Ha.Health.Records;
+using Ha.Health.Sources;
+using Ha.InformationBase.Records;
+using Ha.Node.Takeover;
+using Ha.Node.Web;
+using Ha.Resources.Linux;
+
+namespace Ha.Node.Hosting;
+
+/// <summary>Lists the facts of this host that <see cref="ReportActor"/> publishes.</summary>
+internal sealed partial class NodeHost
+{
+    // For the facts that change without a commit.
+    private static readonly TimeSpan s_reportInterval = TimeSpan.FromSeconds(10);
+
+    private void OnReportsChanged() => _node?.Tell(new ReportsChanged());
+
+    private List<ReportSource> ReportSources() =>
+    [
+        .. NodeBuild.Sources(NodeBuild.Version),
+        HostSources.Disk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
+        HostSources.Links,
+        new ReportSource.Known(
+            FailingAlerts.Attribute, view => FailingAlerts.TextOf(_deliveries.Failing(view.Cib.Configuration.Alerts))),
+        new ReportSource.Known(WebRecords.UrlAttribute, _ => _webUrl),
+        RotationSource() with { Interval = s_reportInterval },
+        ClockSource() with { Interval = s_reportInterval },
+        PacemakerSource() with { Interval = PacemakerCheck.Interval },
+        CertificateSource() with { Interval = CertificateWatch.Interval },
+        TakeoverSource(),
+    ];
+
+    private ReportSource.Known RotationSource() =>
+        new(NodeKeyRules.RotationAttribute, _ => _link is EmbeddedLink { IsRotationUnfinished: true } ? "true" : null);
+
+    private ReportSource.Known ClockSource() => new(ClockConditions.Attribute, view =>
+    {
+        var now = _system.Scheduler.Now;
+        var offset = now.ToUnixTimeSeconds() - view.Seconds(_system.Scheduler.MonotonicClock, now);
+        return ClockConditions.ReportOf(view.Cib, view.Self, offset);
+    });
+
+    private ReportSource.Observed PacemakerSource() => new(NodeRecords.Pacemaker, _ => Task.Run(() =>
+        PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader()) ? PacemakerTools.PathOf("crm_attribute") : null));
+
+    private ReportSource.Observed CertificateSource()
+    {
+        var watch = new Lazy<CertificateWatch>(
+            () => new(new WebCertificate(_settings, TimeProvider.System), TimeProvider.System, Warn));
+        var isUsed = _settings.Page.Listen is not null || _settings.Metrics is { Listen: not null, IsEncrypted: true };
+        return new(NodeRecords.Certificate, _ => Task.Run(() => watch.Value.Check())) { IsNeeded = _ => isUsed };
+    }
+
+    private ReportSource.Known TakeoverSource()
+    {
+        var isTakenOver = !_settings.IsEmbedded && File.Exists(HandoverRecord.PathIn(_settings.StateDirectory));
+        return new(NodeRecords.Takeover, view => isTakenOver && view.Cib.Revision == 0 ? "true" : null);
+    }
+
+    // Root may also use the blocks that the file system reserves.
+    private static long FreeBytes(string directory) => Environment.IsPrivilegedProcess
+        ? new DriveInfo(directory).TotalFreeSpace : new DriveInfo(directory).AvailableFreeSpace;
+}
