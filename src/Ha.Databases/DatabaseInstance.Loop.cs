@@ -368,6 +368,7 @@ internal sealed partial class DatabaseInstance
         _warning = note.Length == 0 ? null : new Warning(note, _warning?.Since ?? Now);
         await Task.WhenAll(
             _facts.PublishNote(note, cancel), PublishService(decision, restart, cancel),
+            _facts.PublishFinding(server.Finding, cancel),
             _facts.Publish(
                 DatabaseNames.RejectedBy, server.RejectedBy.IsEmpty ? null : string.Join(' ', server.RejectedBy),
                 cancel),

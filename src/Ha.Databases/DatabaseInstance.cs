@@ -156,6 +156,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         await publishing;
         await WithDeadline(cancel => Task.WhenAll(
             Adapter.Hold(cancel), _facts.PublishNote(warning, cancel), PublishService(s_idle, "", cancel),
+            _facts.PublishFinding(null, cancel),
             warning.Length == 0 ? Task.CompletedTask : Announce(warning, cancel),
             _final is { } final && final.Serial == _facts.Record?.Serial && _facts.Cluster.IsActive
                 ? _facts.UpdateOption(DatabaseNames.Stopped, _ => final.Text, cancel) : Task.CompletedTask));

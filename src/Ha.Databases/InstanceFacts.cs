@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 
 namespace Ha.Databases;
@@ -128,6 +129,10 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
     /// <summary>Publishes a warning about this node's server for the administrator. Empty text removes it.</summary>
     public Task<string> PublishNote(string text, CancellationToken cancel) =>
         SetIfChanged(_note, text.Length == 0 ? null : SafeText.Of(text), cancel);
+
+    /// <summary>Publishes what keeps this node's server from serving its clients. Null removes it.</summary>
+    public Task<string> PublishFinding(Finding? finding, CancellationToken cancel) =>
+        SetIfChanged(Finding.Prefix + resource, finding is null ? null : SafeText.Of(finding.Value), cancel);
 
     /// <summary>Sets an agent-specific attribute of this node, or removes it if the value is null.</summary>
     public Task<string> Publish(string word, string? value, CancellationToken cancel) =>

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Databases;
 
@@ -119,6 +120,9 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>What clients would lose if this replica were promoted, although it has all their data. Such a replica
     /// is the last choice in a failover, and no target of a switchover.</summary>
     public string WhyUnready { get; init; } = "";
+
+    /// <summary>What keeps a server that responds from serving its clients; null for nothing.</summary>
+    public Finding? Finding { get; init; }
 
     /// <summary>The server's <see cref="SettingDigests"/>; null while they are unknown.</summary>
     public string? Settings { get; init; }

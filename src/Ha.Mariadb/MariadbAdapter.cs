@@ -224,6 +224,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             Position = view.Identity == 0 ? default : _server.PositionAt(status.Number),
             MissingData = isReplica ? MissingData : "",
             Failure = status.IsOurs ? "" : ForeignServerError,
+            Finding = isReplica ? null : _primaryLoop.ResetLog,
             SkipsReplicas = !isReplica && !status.IsReadOnly
                 && (!status.IsWaiting || MariadbDrifts.EndsWaiting(drifts)),
             IsComplete = !isReplica || (isComplete

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Databases;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Mariadb;
 
@@ -68,6 +69,13 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         }
     }
 
+    /// <summary>Not null if the binary log was reset. The replicas' positions are then beyond the primary's, and would
+    /// wrongly show that they have every commit.</summary>
+    public Finding? ResetLog => _highestNumber != LogRules.WentBack ? null : new Finding(
+        Finding.WritesBlocked,
+        "the binary log was reset, so the replicas receive nothing and commits are blocked. Switch over with 'ha move', "
+        + $"then rebuild the database on {server.Facts.Cluster.Self} with 'ha db reclone {server.Facts.Resource} {server.Facts.Cluster.Self}'");
+
     /// <summary>Runs one reconcile pass on the primary.</summary>
     /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Reconcile(MariadbStatus status, CancellationToken cancel)
@@ -78,11 +86,9 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             return "";
         }
 
-        // The replicas' positions are then beyond the primary's, and would wrongly show that they have every commit.
-        if (_highestNumber == LogRules.WentBack)
+        if (ResetLog is { } reset)
         {
-            return "the binary log was reset, so the replicas receive nothing and commits are blocked. "
-                + $"Switch over with 'ha move', then rebuild the database on {facts.Cluster.Self} with 'ha db reclone {facts.Resource} {facts.Cluster.Self}'";
+            return reset.Text;
         }
 
         var lineageError = await server.Lineage.PublishLineage(record, status, cancel);

@@ -1,5 +1,6 @@
 using Ha.Databases;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Npgsql;
 
@@ -196,6 +197,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Drifts = DriftsOf(role, status, found.Overrides, isReplicating).ToValueList(),
             Settings = found.Digests,
             WhyUnready = found.FileError,
+            Finding = stall.Length > 0 ? new Finding(Finding.WritesBlocked, stall) : null,
             ApplyDelay = found.ApplyDelay,
             RejectedBy = rejections.Select(one => one.Node).ToValueList(),
             RestartReason = found.Pending.Length > 0 ? $"changed settings: {found.Pending}" : server.Programs.WhyOutdated(server.Process.Id),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Databases;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Health.Facts;
 
@@ -60,6 +61,8 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
 
     /// <summary>Returns an attribute that a member's agent has published, or null if it is not set.</summary>
     public string? Published(string node, string word) => Attribute(node, NameOf(word));
+
+    public Finding? FindingOn(string node) => Finding.Parse(Attribute(node, Finding.Prefix + Id));
 
     /// <summary>True if clients may read from the node's replica.</summary>
     public bool IsReadable(string node) => Attribute(node, DatabaseNames.Readable(Id)) is not null && !IsReplaced;

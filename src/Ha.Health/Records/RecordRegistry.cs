@@ -96,7 +96,7 @@ internal static class RecordRegistry
         .. Attributes("a load balancer", "#director-*"),
         .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute, ClockConditions.Attribute),
         .. Attributes("a procedure", RestartRequests.NodePrefix + "*"),
-        .. Attributes("a database agent", SwitchoverAnswer.Prefix + "*"),
+        .. Attributes("a database agent", SwitchoverAnswer.Prefix + "*", Finding.Prefix + "*"),
         .. Attributes(
             "a virtual IP", RoutedAddressRules.SessionAttribute, RoutedAddressRules.OutageAttribute,
             "#vip-unexported-*"),

@@ -2,14 +2,16 @@ using Ha.Actors.Membership;
 using Ha.Databases;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Health.Sources;
 
-/// <summary>What the database agents do not report as warnings themselves.</summary>
+/// <summary>Databases that accept no writes, and risks that their agents do not report as warnings.</summary>
 internal static class DatabaseConditions
 {
-    public static readonly ConditionKind WritesBlocked = new("database-writes-blocked", Severity.Critical);
+    public static readonly ConditionKind WritesBlocked = new(Finding.WritesBlocked, Severity.Critical);
+    public static readonly ConditionKind ReadOnly = new("database-read-only", Severity.Critical);
     public static readonly ConditionKind RoleUnknown = new("database-role-unknown", Severity.Warning);
     public static readonly ConditionKind Asynchronous = new("database-asynchronous", Severity.Info) { IsChosen = true };
     public static readonly ConditionKind FailureLimit = new("database-failure-limit", Severity.Info) { IsChosen = true };
@@ -18,11 +20,30 @@ internal static class DatabaseConditions
     private const int ReportSeconds = 30;
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
-        DatabaseView.All(input.Cib).SelectMany(database => Blocked(input, database).Concat(Of(database)));
+        DatabaseView.All(input.Cib).SelectMany(database => Outages(input, database).Take(1).Concat(Of(database)));
 
-    private static IEnumerable<Condition> Blocked(HealthInput input, DatabaseView database)
+    private static IEnumerable<Condition> Outages(HealthInput input, DatabaseView database) =>
+        input.View.IsActive ? WithoutReplicas(input, database).Concat(ReportedOutages(database)) : [];
+
+    private static IEnumerable<Condition> ReportedOutages(DatabaseView database)
     {
-        if (!input.View.IsActive || database is not { Primary: { } primary, Record: { } record, ContinuesAlone: false })
+        var id = database.Id;
+        if (database.Primary is { } node && database.FindingOn(node) is { Code: Finding.WritesBlocked } finding)
+        {
+            yield return WritesBlocked.Of(id, $"{id} on {node}: {finding.Text}", $"ha why {id}");
+        }
+
+        if (database is { SiteRole: SiteRules.Standby, Upstream: UpstreamState.Standby or UpstreamState.Ahead })
+        {
+            yield return ReadOnly.Of(
+                id, $"{id} accepts no writes, because both this site and the other one are read-only.",
+                $"Run 'ha db promote-site {id}' on one of the sites.");
+        }
+    }
+
+    private static IEnumerable<Condition> WithoutReplicas(HealthInput input, DatabaseView database)
+    {
+        if (database is not { Primary: { } primary, Record: { } record, ContinuesAlone: false })
         {
             return [];
         }

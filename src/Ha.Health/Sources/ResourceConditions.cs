@@ -33,6 +33,7 @@ internal static class ResourceConditions
         .. from note in AgentNotes.Of(input.Cib)
            let id = note.ResourceId
            select AgentWarning.Of(id, $"{id} on {note.Node}: {note.Text}", $"ha why {id}").CausedBy(KeysOf(id))
+               .CausedBy(DatabaseConditions.WritesBlocked.KeyOf(id), DatabaseConditions.ReadOnly.KeyOf(id))
                with { Part = note.Node },
     ];
 

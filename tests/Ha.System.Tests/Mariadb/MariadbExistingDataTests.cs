@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.InformationBase.Records;
 using Ha.Mariadb;
 
 namespace Ha.Tests.Mariadb;
@@ -65,6 +66,7 @@ public sealed class MariadbExistingDataTests
         await farm.Healthy("n1", "n2");
         await farm.Rule("n1", "reset master");
         await farm.Reports("n1", "the binary log was reset");
+        Eventually.True(() => Finding.Parse(farm.Cluster.Attribute("n1", "#finding-db"))?.Code == Finding.WritesBlocked);
 
         farm.Begin("n1");
         farm.Cluster.SetAttribute("n1", "mariadb-note-db", "from the previous daemon");

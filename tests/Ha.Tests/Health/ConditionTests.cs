@@ -80,6 +80,7 @@ public sealed class ConditionTests
         ["database-role-unknown/db/n1"] = new(StartDatabase, world => world.Do("meta dbs target-role Stopped; settle")),
         ["database-asynchronous/db"] = File(Database + "resources.db.params { synchronous = \"off\", max_loss = 1000 }"),
         ["database-writes-blocked/db"] = new(LoseReplication, world => world.Do("transient n2 postgresql-lag-db 0")),
+        ["database-read-only/db"] = new(DemoteSite, world => world.Do("transient n2 postgresql-upstream-db Primary")),
         ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
         ["node-keys-pending"] = new(AwaitKeys, world => world.Do($"transient n3 {NodeKeyRules.Attribute} c")),
@@ -176,6 +177,19 @@ public sealed class ConditionTests
         Assert.Empty(OutcomeView.Failures(new CibChange.Cleanup(null, null, ""), world.Cib, world.Cib, world.Now));
     }
 
+    [Theory]
+    [InlineData("n1", Finding.WritesBlocked, true)]
+    [InlineData("n2", Finding.WritesBlocked, false)]
+    [InlineData("n1", "code-of-a-later-release", false)]
+    public void Only_blocked_commits_of_the_primary_are_an_outage(string node, string code, bool isDown)
+    {
+        var world = new HealthWorld();
+        LoseReplication(world);
+        world.Do("transient n2 postgresql-lag-db 0");
+        world.Apply(new CibChange.SetAttribute(node, "#finding-db", new Finding(code, "the disk hangs").Value, false, ""));
+        Assert.Equal(isDown, world.Status.State == "DOWN");
+    }
+
     private static Case Readiness(ResourceReadiness entry) => Attribute(
         ResourceReadiness.Attribute, ResourceReadiness.Report.Store(
             "", ValueMap<ResourceReadiness>.Empty.SetItem("web", entry)).Value!);
@@ -192,6 +206,13 @@ public sealed class ConditionTests
         world.Configure(Database);
         world.Set("postgresql-record-db", "5 7 n1 1 2:0/0 n2");
         world.Do("transient n1 master-db 1000; transient n1 postgresql-primary-db ready; settle; pass 60");
+    }
+
+    private static void DemoteSite(HealthWorld world)
+    {
+        world.Configure(Database);
+        world.Set("postgresql-site-db", "standby");
+        world.Do("transient n1 master-db 1000; transient n1 postgresql-upstream-db Standby; settle");
     }
 
     private static void EndStop(HealthWorld world, string state) =>
