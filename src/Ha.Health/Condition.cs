@@ -48,6 +48,18 @@ internal sealed record Condition(ConditionKind Kind, string Subject, string Text
     /// <summary>The key of the original cause, as set by <see cref="Conditions"/>; null if this is one.</summary>
     public string? Cause { get; init; }
 
+    /// <summary>The resources that may be down because of this condition, although the node cannot tell.</summary>
+    public IReadOnlyList<string> Affected { get; init; } = [];
+
+    /// <summary>Identifies the failure behind an outage. An incident is alerted again for each new one.</summary>
+    public string? Trigger { get; init; }
+
+    /// <summary>When an operation of the subject last failed in this outage, in Unix seconds; 0 if none has.</summary>
+    public long FailedAt { get; init; }
+
+    /// <summary>True while a probe runs, which may still find the resource running.</summary>
+    public bool IsProbing { get; init; }
+
     /// <summary>Identifies the condition on all nodes, for as long as it lasts.</summary>
     public string Key => Kind.KeyOf(Subject, Part);
 

@@ -18,7 +18,8 @@ internal sealed record ConditionPorts(
     Func<bool> HasLostQuorum, Action<ConditionChange> ReportLocally);
 
 /// <summary>Reports the beginning and the end of each lasting condition, as <see cref="ConditionMachine"/> decides. It
-/// works on the coordinator, and on a node without quorum.</summary>
+/// works on the coordinator, on a node without quorum, and on one that still follows an outage from that
+/// time.</summary>
 internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : UntypedActor, IWithTimers
 {
     // Explaining a plan takes a bounded share of a CPU, and never runs at the start of a failover.
@@ -32,6 +33,7 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<ConditionRecord> _reportedLocally = [];
     private ValueMap<Sighting> _sightings;
+    private ValueMap<Sighting> _localSightings;
     private ReplicaView? _view;
 
     // True from the moment at which a check is due soon until its result has arrived.
@@ -42,8 +44,9 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsResponsible =>
-        _view is { IsActive: false } || (_view is { IsCoordinator: true } && ports.MayRecord(_view.Cib));
+    private bool IsRecording => _view is { IsCoordinator: true } && ports.MayRecord(_view.Cib);
+
+    private bool IsResponsible => _view is { IsActive: false } || IsRecording || _reportedLocally.Count > 0;
 
     public static Props PropsOf(IActorRef node, ConditionPorts ports) =>
         Props.Create(() => new ConditionActor(node, ports));
@@ -87,7 +90,9 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
         _view = view;
         if (view.IsActive && _reportedLocally.Count > 0)
         {
-            ReportLocally(_reportedLocally.ConvertAll(record => new ConditionChange(record, IsOver: true)));
+            // Quorum alone does not end an outage.
+            var over = _reportedLocally.FindAll(record => !Incidents.IsServiceOutage(record.Code));
+            ReportLocally(over.ConvertAll(record => new ConditionChange(record, IsOver: true)));
         }
 
         CheckSoon();
@@ -108,7 +113,7 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
         _isChecking = IsResponsible && (view.IsActive || ports.HasLostQuorum());
         if (!_isChecking)
         {
-            _sightings = default;
+            _sightings = _localSightings = default;
             CheckSoon();
             return;
         }
@@ -127,23 +132,27 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     private void OnChecked(HealthInput input, IReadOnlyList<Condition> present)
     {
         var view = _view!;
-        if (view.Epoch is EpochState.Active epoch && input.View.Epoch == epoch)
+        var configuration = view.Cib.Configuration;
+        var recorded = ConditionRecord.AllOf(configuration);
+        if (view.IsActive ? input.View.Epoch == view.Epoch : !input.View.IsActive)
         {
-            var configuration = view.Cib.Configuration;
-            (_sightings, var changes) = ConditionMachine.Step(
-                _sightings, present, ConditionRecord.AllOf(configuration), input.Now);
-            Propose(_proposals > 0 ? [] : ConditionMachine.Entries(changes, configuration), epoch);
-        }
-        else if (!view.IsActive && !input.View.IsActive)
-        {
-            (_sightings, var changes) = ConditionMachine.Step(
-                _sightings, ConditionMachine.WithoutQuorum(present, view), _reportedLocally, input.Now);
-            ReportLocally(changes);
+            (_localSightings, var local) = view.IsActive && _reportedLocally.Count == 0 ? (default, [])
+                : ConditionMachine.Step(_localSightings, present, _reportedLocally, input.Now, configuration, recorded);
+            ReportLocally(local.FindAll(change =>
+                !view.IsActive || _reportedLocally.Exists(one => one.Key == change.Record.Key)));
+
+            (_sightings, var changes) = !IsRecording ? (default, [])
+                : ConditionMachine.Step(_sightings, present, recorded, input.Now, configuration, _reportedLocally);
+            if (IsRecording && _proposals == 0 && view.Epoch is EpochState.Active epoch)
+            {
+                Propose(ConditionMachine.Entries(changes, configuration), epoch);
+            }
         }
 
         // Without an epoch, this node's own stops and failures change no view.
         Timers.After("check", new CheckDue(), s_idlePause);
-        if (!view.IsActive || !ReferenceEquals(view, input.View) || ConditionMachine.IsWaiting(_sightings, input.Now))
+        if (!view.IsActive || !ReferenceEquals(view, input.View) || ConditionMachine.IsWaiting(_sightings, input.Now)
+            || ConditionMachine.IsWaiting(_localSightings, input.Now))
         {
             CheckSoon();
         }
@@ -166,7 +175,7 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     {
         foreach (var change in changes)
         {
-            _reportedLocally.Remove(change.Record);
+            _reportedLocally.RemoveAll(one => one.Key == change.Record.Key);
             _reportedLocally.AddRange(change.IsOver ? [] : [change.Record]);
             ports.ReportLocally(ConditionMachine.ObservedBy(_view!.Self, change));
         }

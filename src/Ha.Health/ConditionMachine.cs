@@ -1,10 +1,9 @@
-using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
 namespace Ha.Health;
 
-/// <summary>The beginning or the end of a condition.</summary>
+/// <summary>The beginning, a new cause or the end of a condition.</summary>
 internal sealed record ConditionChange(ConditionRecord Record, bool IsOver)
 {
     /// <summary>Returns what a committed change says about a condition, or null.</summary>
@@ -30,8 +29,10 @@ internal sealed record Sighting(long Since, long? AbsentSince);
 /// clone. Once reported, a condition stays so until it ends, even if a cause appears later.</para>
 /// <para>The coordinator stores what it has reported in the CIB, so its successor ends those conditions and repeats
 /// none.</para>
-/// <para>A node without quorum reports under keys of its own, and ends them when it has quorum again. It may be wrong
-/// about the rest of the cluster, and must not end an alert of the majority.</para>
+/// <para>A service has one outage; see <see cref="Incidents"/>. It keeps the key with which it began, and gets a new
+/// text for each new failure.</para>
+/// <para>A node without quorum reports under keys of its own. It may be wrong about the rest of the cluster, and must
+/// not end an alert of the majority. When it has quorum again, it follows its outages until they are over.</para>
 /// </remarks>
 internal static class ConditionMachine
 {
@@ -42,48 +43,44 @@ internal static class ConditionMachine
     /// <summary>Bounds the CIB and the alerts. Half of it is reserved for conditions that have no cause.</summary>
     public const int MaxReported = 200;
 
+    // A probe after a daemon's restart can be slow, and one that hangs must not hide an outage for long.
+    private const int ProbeDelaySeconds = 60;
+    private const int MaxTriggers = 8;
+
     /// <summary>Returns the new sightings, and the changes to report.</summary>
     /// <param name="sightings">The result of the previous step.</param>
     /// <param name="present">The conditions that exist now.</param>
     /// <param name="reported">Those that have been reported, and not as ended.</param>
     /// <param name="now">The cluster time in Unix seconds.</param>
+    /// <param name="configuration">Defines the services.</param>
+    /// <param name="elsewhere">What has been reported in the other way: with quorum, or without.</param>
     public static (ValueMap<Sighting> Next, List<ConditionChange> Changes) Step(
         ValueMap<Sighting> sightings, IReadOnlyList<Condition> present, IReadOnlyList<ConditionRecord> reported,
-        long now)
+        long now, Configuration configuration, IReadOnlyList<ConditionRecord> elsewhere)
     {
-        var reportedKeys = reported.Select(one => one.Key).ToHashSet(StringComparer.Ordinal);
-        var current = present.DistinctBy(one => one.Key)
-            .Where(one => one.Cause is null || one.IsOutage || reportedKeys.Contains(one.Key)).ToList();
-        var next = current.ToDictionary(
-            one => one.Key, one => new Sighting(sightings.GetValueOrDefault(one.Key)?.Since ?? now, null));
-        foreach (var key in sightings.Keys.Union(reportedKeys).Where(key => !next.ContainsKey(key)))
-        {
-            var known = sightings.GetValueOrDefault(key) ?? new Sighting(now, null);
-            if (reportedKeys.Contains(key) || !IsOver(known, now))
-            {
-                next[key] = known with { AbsentSince = known.AbsentSince ?? now };
-            }
-        }
+        var incidents = new Incidents(configuration, Incidents.WithPossible(present), reported.Concat(elsewhere));
+        var records = reported.ToLookup(incidents.IdOf, StringComparer.Ordinal);
+        var known = reported.Concat(elsewhere).Select(incidents.IdOf).ToHashSet(StringComparer.Ordinal);
+        var current = incidents.Current().Where(one => records.Contains(one.Id)
+            || (one.Condition is { Cause: null } or { IsOutage: true } && !incidents.IsNamedByOutage(one.Condition)))
+            .ToList();
+        var next = Sight(sightings, current.Select(one => one.Id), [.. records.Select(same => same.Key)], now);
 
-        var begun = current.Where(one => !reportedKeys.Contains(one.Key) && now - next[one.Key].Since >= DelayOf(one))
-            .OrderBy(one => one.Cause is not null)
-            .TakeWhile((one, index) => reported.Count + index < (one.Cause is null ? MaxReported : MaxReported / 2))
-            .Select(one => new ConditionChange(RecordOf(one, next[one.Key].Since), IsOver: false));
-        var ended = reported.Where(one => IsOver(next[one.Key], now))
-            .Select(one => new ConditionChange(one, IsOver: true));
-        return (ValueMap<Sighting>.Of(next), [.. begun, .. ended]);
+        var begun = current.Where(one => !known.Contains(one.Id) && now - next[one.Id].Since >= DelayOf(one.Condition))
+            .Select(one => RecordOf(one.Condition, next[one.Id].Since)).OrderBy(one => one.Cause.Length > 0)
+            .TakeWhile((one, index) => reported.Count + index < (one.Cause is "" ? MaxReported : MaxReported / 2));
+        var updated = current.Select(one => Updated(records[one.Id].FirstOrDefault(), one.Condition));
+        var ended = reported.Where(one => IsOver(next[incidents.IdOf(one)], now));
+        return (ValueMap<Sighting>.Of(next),
+        [
+            .. begun.Concat(updated).OfType<ConditionRecord>().Select(one => new ConditionChange(one, IsOver: false)),
+            .. ended.Select(one => new ConditionChange(one, IsOver: true)),
+        ]);
     }
 
     /// <summary>Returns true if time alone can lead to a report soon.</summary>
     public static bool IsWaiting(ValueMap<Sighting> sightings, long now) =>
         sightings.Values.Any(one => one.AbsentSince is not null || now - one.Since <= WarningDelaySeconds);
-
-    /// <summary>Returns the conditions that a node without quorum reports: those that the cluster has not.</summary>
-    public static List<Condition> WithoutQuorum(IEnumerable<Condition> present, ReplicaView view)
-    {
-        var known = ConditionRecord.AllOf(view.Cib.Configuration).Select(one => one.Key).ToHashSet();
-        return [.. present.Where(one => !known.Contains(one.Key))];
-    }
 
     /// <summary>Returns the change with the keys of a node without quorum.</summary>
     public static ConditionChange ObservedBy(string node, ConditionChange change) => change with
@@ -112,11 +109,46 @@ internal static class ConditionMachine
     private static string NodeOf(ConditionRecord record, Configuration configuration) =>
         record.Key.Split('/').Skip(1).FirstOrDefault(word => configuration.Nodes.Any(node => node.Name == word)) ?? "";
 
-    private static int DelayOf(Condition condition) => condition.IsOutage ? OutageDelaySeconds : WarningDelaySeconds;
+    private static Dictionary<string, Sighting> Sight(
+        ValueMap<Sighting> before, IEnumerable<string> present, HashSet<string> reported, long now)
+    {
+        var next = present.ToDictionary(id => id, id => new Sighting(before.GetValueOrDefault(id)?.Since ?? now, null));
+        foreach (var id in before.Keys.Union(reported).Where(id => !next.ContainsKey(id)))
+        {
+            var known = before.GetValueOrDefault(id) ?? new Sighting(now, null);
+            if (reported.Contains(id) || !IsOver(known, now))
+            {
+                next[id] = known with { AbsentSince = known.AbsentSince ?? now };
+            }
+        }
+
+        return next;
+    }
+
+    // Retries that fail on the same nodes again send nothing.
+    private static ConditionRecord? Updated(ConditionRecord? record, Condition present)
+    {
+        var earlier = record?.Triggers?.Split(' ') ?? [];
+        if (record is null || present.Trigger is null || earlier.Contains(present.Trigger)
+            || earlier.Length >= MaxTriggers)
+        {
+            return null;
+        }
+
+        var triggers = string.Join(' ', earlier.Append(present.Trigger));
+        return record with { Cause = present.Cause ?? "", Text = present.Text, Next = present.Next, Triggers = triggers };
+    }
+
+    private static int DelayOf(Condition condition) => condition switch
+    {
+        { IsProbing: true } => ProbeDelaySeconds,
+        { IsOutage: true } => OutageDelaySeconds,
+        _ => WarningDelaySeconds,
+    };
 
     private static bool IsOver(Sighting sighting, long now) => now - sighting.AbsentSince >= EndDelaySeconds;
 
     private static ConditionRecord RecordOf(Condition one, long since) => new(
         one.Key, one.Kind.Code, one.Subject, Node: "", Verdict.NameOf(one.Kind.Severity), since, one.Cause ?? "",
-        one.Text, one.Next);
+        one.Text, one.Next, one.Trigger);
 }

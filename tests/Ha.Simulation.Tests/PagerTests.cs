@@ -32,7 +32,8 @@ public sealed class PagerTests
         scene.Cluster.FencingFaults = FencingFaults.None;
         scene.Cluster.Boot("n1");
         scene.Until(() => scene.Where("web") != "" && Alerts(scene).Contains($"-{key}"));
-        Assert.Equal(Alerts(scene).Distinct(), Alerts(scene));
+        Assert.Distinct(scene.Cluster.Pager.Alerts.Select(one => (one.Record.Key, one.Text)));
+        Assert.Single(Alerts(scene), $"-{key}");
     }
 
     [Theory]
@@ -48,10 +49,43 @@ public sealed class PagerTests
         Assert.Empty(Alerts(scene));
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_failed_fencing_and_a_broken_standby_are_one_incident_that_ends_when_the_service_runs(int nodes)
+    {
+        using var scene = Serving(nodes, "groups.www.members = [site, web]");
+        scene.Cluster.FencingFaults = new FencingFaults { IsDead = true };
+        scene.Cluster.PowerOff("n1");
+        scene.Stays(() => scene.Where("web") == "", seconds: 120);
+        scene.Cluster.Hosts.ToList().ForEach(host => host.AgentFaults = new AgentFaults { StartFailPercent = 100 });
+        scene.Cluster.FencingFaults = FencingFaults.None;
+        scene.Stays(() => scene.Cluster.Pager!.Open.Count(one => one.Code == "resource-down") == 1, seconds: 300);
+        scene.Cluster.Hosts.ToList().ForEach(host => host.AgentFaults = AgentFaults.None);
+        scene.Commit(new CibChange.Cleanup(null, null, ""));
+        scene.Until(() => scene.Where("web") != "" && scene.Cluster.Pager!.Open.All(one => one.Code == "node-down"));
+
+        // The host that stays off is a problem of its own.
+        var alerts = scene.Cluster.Pager!.Alerts.FindAll(one => one.Record.Key != "node-down/n1");
+        var texts = string.Join('\n', alerts.Select(one => one.Text));
+        Assert.True(alerts.Count <= 4 && alerts.DistinctBy(one => one.Record.Key).Count() == 1, texts);
+        Assert.Matches("(?s)web is down.*Fencing of n1 failed.*CRITICAL.*simulated start failure.*RESOLVED", texts);
+    }
+
+    [Fact]
+    public void The_alert_names_the_failure_while_the_restart_is_in_progress()
+    {
+        using var scene = Serving(2, "resources.web.op.stop.timeout = 5m");
+        scene.Cluster["n1"].AgentFaults = new() { FailingResource = "web", StopDelay = TimeSpan.FromSeconds(15) };
+        scene.Until(() => scene.Cluster.Pager!.Open.Any(one => one.Subject == "web"));
+        var alert = scene.Cluster.Pager!.Open.Single(one => one.Subject == "web");
+        Assert.Contains("simulated monitor failure", alert.Text, StringComparison.Ordinal);
+    }
+
     private static List<string> Alerts(Scene scene) =>
         scene.Cluster.Pager!.Alerts.ConvertAll(one => $"{(one.IsOver ? '-' : '+')}{one.Record.Key}");
 
-    private static Scene Serving(int nodes)
+    private static Scene Serving(int nodes, string more = "")
     {
         var scene = new Scene(nodes, isEmbedded: true, lostAfter: LostAfterOption.Default, hasPager: true);
         scene.Apply("""
@@ -59,7 +93,8 @@ public sealed class PagerTests
             fencing.power.agent = fence_lab
             resources { web.agent = "ocf:lab:a", site.agent = "ocf:lab:b" }
             constraints.location.home { rsc = web, node = n1, score = 100 }
-            """);
+
+            """ + more);
         scene.Stays(() => true, seconds: 30);
         return scene;
     }

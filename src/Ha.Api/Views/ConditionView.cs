@@ -26,7 +26,10 @@ internal static class ConditionView
     public static List<ConditionReply> Replies(IEnumerable<Condition> conditions, Configuration configuration)
     {
         var correction = ClockCorrection.Of(configuration);
-        var since = ConditionRecord.AllOf(configuration).ToLookup(one => one.Key, one => one.Since + correction);
+        var reported = ConditionRecord.AllOf(configuration);
+        var incidents = new Incidents(configuration, [], reported);
+        var since = reported.SelectMany(one => new[] { one.Key, incidents.IdOf(one) }, (one, id) => (id, one.Since))
+            .ToLookup(one => one.id, one => one.Since + correction);
         var acknowledged = Acknowledgment.AllOf(configuration).Select(one => one.Key).ToHashSet(StringComparer.Ordinal);
         return
         [
@@ -36,7 +39,7 @@ internal static class ConditionView
                 Code = one.Kind.Code,
                 Subject = one.Subject,
                 Severity = Verdict.NameOf(one.Kind.Severity),
-                Since = since[one.Key].Concat(since[one.Cause ?? ""])
+                Since = since[incidents.IdOf(one)].Concat(since[one.Cause ?? ""])
                     .Select(at => ReplyTime.Of(DateTimeOffset.FromUnixTimeSeconds(at))).FirstOrDefault(),
                 Cause = one.Cause,
                 Accepted = one.Kind.IsChosen || (!one.IsOutage && acknowledged.Overlaps([one.Key, one.Cause ?? ""])),

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -14,9 +15,10 @@ namespace Ha.InformationBase.Records;
 /// <param name="Cause">The key of its cause; empty for none.</param>
 /// <param name="Text">Its description when it was reported.</param>
 /// <param name="Next">The command to run next, or advice.</param>
+/// <param name="Triggers">The failures that an outage has been reported with, separated by spaces.</param>
 public sealed record ConditionRecord(
     string Key, string Code, string Subject, string Node, string Severity, long Since, string Cause, string Text,
-    string Next)
+    string Next, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Triggers = null)
 {
     /// <summary>The prefix of the cluster option.</summary>
     public const string Prefix = JsonRecords.Prefix + "condition-";

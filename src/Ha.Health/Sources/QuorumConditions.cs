@@ -3,6 +3,7 @@ using Ha.Actors.Replication;
 using Ha.Health.Alerts;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 
 namespace Ha.Health.Sources;
 
@@ -16,7 +17,8 @@ internal static class QuorumConditions
     public static IEnumerable<Condition> Of(HealthInput input) => input.View.PeerProblems
         .Select(problem => OfPeer(input.View.Self, problem))
         .Concat(input.View.Epoch is EpochState.Inactive inactive
-            ? [WithoutQuorum(input.View, inactive)] : LinksOfOthers(input.Cib, input.View.Self));
+            ? [WithoutQuorum(input.View, inactive) with { Affected = AwaitingFencing(input, inactive) }]
+            : LinksOfOthers(input.Cib, input.View.Self));
 
     /// <summary>Returns the keys of the problems that can keep a node out of the cluster.</summary>
     public static IEnumerable<string> ObstaclesOf(ReplicaView view, string node) => view.PeerProblems
@@ -41,6 +43,16 @@ internal static class QuorumConditions
             .CausedBy(HealthRules.UnloggedFailures(view).Select(one => FencingConditions.Failed.KeyOf(one.Target)))
             .CausedBy(view.PeerProblems.SelectMany(problem => ObstaclesOf(view, problem.Node)));
     }
+
+    // A minority knows nothing about the resources. Half of the votes is about to fence the nodes that have run them.
+    private static List<string> AwaitingFencing(HealthInput input, EpochState.Inactive inactive) =>
+    [
+        .. from resource in inactive.HasVotes && input.Local.WasActive ? input.Plan.Resources : []
+           let serving = resource.PromotedOn.IsEmpty ? resource.ActiveOn : resource.PromotedOn
+           where resource.IsWanted && !serving.IsEmpty && ServiceSet.Of(input.Cib.Configuration, resource.Id) != null
+           where !serving.Any(node => NodeExplanations.IsConnected(input.View, node) || input.View.Hosts.Contains(node))
+           select resource.Id,
+    ];
 
     // This node's own links are among its peer problems.
     private static IEnumerable<Condition> LinksOfOthers(Cib cib, string self)

@@ -1,5 +1,6 @@
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Policy.Live;
 
@@ -67,6 +68,7 @@ internal static class ResourceConditions
         var causes = new Lazy<ResourceCauseKeys>(() => new ResourceCauseKeys(input));
         var failures = new Lazy<ILookup<string, string>>(
             () => FailCounts.Of(input.Cib).ToLookup(one => one.Resource, one => one.Node));
+        var reported = new Lazy<ValueList<ConditionRecord>>(() => ConditionRecord.AllOf(input.Cib.Configuration));
         foreach (var planned in input.Plan.Resources)
         {
             var (id, resource) = (planned.Id, HealthRules.WithLocalResults(input.View, planned, input.Local));
@@ -81,11 +83,34 @@ internal static class ResourceConditions
             var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
             var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
             state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
-            reason = planned.NextAttempt is var (node, at) ? RetryText(input, id, node, at)
-                : reason + EarlierFailure(input.Cib, id, planned.Targets.Intersect(failedOn));
-            yield return (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}")
-                .CausedBy(causes.Value.Of(planned));
+            var failure = failedOn.IsEmpty ? null
+                : RecentFailure.Of(input.Cib, id, failedOn, reported.Value, input.Now);
+            reason = WithFailure(input, planned, reason, failure, failedOn);
+            var condition = (isDown ? Down : Degraded).Of(id, $"{$"{id} {state}".TrimEnd()}: {reason}", $"ha why {id}");
+            yield return condition.CausedBy(causes.Value.Of(planned)) with
+            {
+                Trigger = failure is null ? null : $"{id}@{failure.Node}",
+                FailedAt = failure?.At ?? 0,
+                IsProbing = isDown && resource is { ActiveOn.IsEmpty: true, InFlight.Task: OperationName.Monitor },
+            };
         }
+    }
+
+    private static string WithFailure(
+        HealthInput input, ResourcePlan planned, string reason, RecentFailure? failure, ValueList<string> failedOn)
+    {
+        if (planned.NextAttempt is var (node, at))
+        {
+            return RetryText(input, planned.Id, node, at);
+        }
+
+        if (EarlierFailure(input.Cib, planned.Id, planned.Targets.Intersect(failedOn)) is [_, ..] earlier)
+        {
+            return reason + earlier;
+        }
+
+        var isRecovering = planned.Code is Cause.None or Cause.Running or Cause.WaitsFor || planned.InFlight != null;
+        return failure is not null && isRecovering ? $"on {failure.Node}, {failure.Reason}. Now {reason}" : reason;
     }
 
     /// <summary>Returns a sentence to append during a new attempt, whose plan omits why the last one failed.</summary>
@@ -116,6 +141,8 @@ internal static class ResourceConditions
         _ when input.Local.HasStopped(resource.Id) => $"{input.View.Self} stopped it while it had no quorum",
         { ActiveOn.IsEmpty: true } => "it runs on no node",
         _ when HealthRules.LacksPromotion(resource) => "none of its instances is promoted",
+        { ActiveOn: [var node] } when !input.View.IsActive && !NodeExplanations.IsConnected(input.View, node) =>
+            $"its node {node} is unreachable",
         _ => $"it was started on {CauseText.Join(resource.ActiveOn)}, but is not known to serve clients",
     };
 
@@ -147,7 +174,8 @@ internal static class ResourceConditions
                $"ha restart {id}  (run this to recover {id})") with { Part = failed.Node },
         .. from failed in FailureStreaks.RecentlyRestarted(cib, now).Distinct()
            join resource in plan.Resources on failed.Resource equals resource.Id
-           where resource.ActiveOn.Contains(failed.Node)
+           where resource.ActiveOn.Except(resource.FailedOn).Contains(failed.Node)
+               && resource.InFlight?.Task is not (OperationName.Start or OperationName.Stop)
            select Unstable.Of(
                resource.Id,
                $"{resource.Id} is running again on {failed.Node}, but is unstable. It has just failed there {failed.Count} times in a row.",

@@ -73,9 +73,11 @@ internal static class ServiceConditions
             yield return NotReady.Of(one.Resource, $"{one.Text}.", Next(one)).CausedBy(causes) with { Part = one.Node };
         }
 
+        // A node on which the service has failed still differs.
+        var compared = targets.Holders.Union(targets.Nodes).Union(targets.Obstacles.Select(one => one.Node));
         foreach (var member in set.Members)
         {
-            if (Differences(cib, member.Id, targets.Holders.Union(targets.Nodes)) is [_, ..] differences)
+            if (Differences(cib, member.Id, compared) is [_, ..] differences)
             {
                 var verb = differences.Exists(one => one.IsCertain) ? "is not" : "may not be";
                 var texts = differences.OrderBy(one => !one.IsCertain).Take(3).Select(one => one.Text);

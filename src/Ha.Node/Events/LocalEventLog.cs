@@ -52,12 +52,7 @@ internal sealed class LocalEventLog : IDisposable
         _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
             .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)
             is OutageEvents.QuorumLost;
-        _inheritedConditions =
-        [
-            .. _pending.Where(one => one.AlertKind == ConditionAlerts.Kind)
-                .Select(one => ConditionAlerts.ChangeOf(one.Record.Node, one.Details))
-                .GroupBy(one => one.Record.Key, (_, same) => same.Last()).Where(one => !one.IsOver),
-        ];
+        _inheritedConditions = [.. OpenConditions().Select(ChangeOf)];
     }
 
     /// <summary>What this node did since it left its epoch, and the failures that it has not committed yet.</summary>
@@ -282,10 +277,19 @@ internal sealed class LocalEventLog : IDisposable
             _pending[index] = key.Length == 0
                 ? _pending[index] with { IsCommitted = true }
                 : _pending[index] with { Recipients = [.. _pending[index].Recipients.Where(other => other != key)] };
-            _pending.RemoveAll(one => one is { IsCommitted: true, Recipients.Length: 0 });
+
+            // An open condition stays in the file, so that the next daemon can end it.
+            var open = OpenConditions().ToHashSet();
+            _pending.RemoveAll(one => one is { IsCommitted: true, Recipients.Length: 0 } && !open.Contains(one));
             SaveSoon();
         }
     }
+
+    private static ConditionChange ChangeOf(PendingRecord one) =>
+        ConditionAlerts.ChangeOf(one.Record.Node, one.Details);
+
+    private IEnumerable<PendingRecord> OpenConditions() => _pending.Where(one => one.AlertKind == ConditionAlerts.Kind)
+        .GroupBy(one => ChangeOf(one).Record.Key, (_, same) => same.Last()).Where(one => !ChangeOf(one).IsOver);
 
     private void SaveSoon()
     {

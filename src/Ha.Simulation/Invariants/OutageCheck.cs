@@ -1,6 +1,7 @@
 using Ha.Api.Views;
 using Ha.Health;
 using Ha.Health.Sources;
+using Ha.InformationBase.Readiness;
 using Ha.Policy;
 
 namespace Ha.Simulation.Invariants;
@@ -57,7 +58,7 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
         }
     }
 
-    // Each lasting outage needs an alert about that resource. Without quorum, nodes can only say that they do not know.
+    // Each lasting outage needs an alert about its service. Without quorum, nodes can only say that they do not know.
     private void CheckPager(List<string> down)
     {
         var hasQuorum = cluster.Hosts.Any(host => host.View is { IsActive: true });
@@ -66,7 +67,7 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
         {
             var (since, isPaged) = _outages.GetValueOrDefault(id, (Now, false));
             isPaged |= cluster.Pager!.Open.Any(alert =>
-                (alert.Code == ResourceConditions.Down.Code && alert.Subject == id)
+                (alert.Code == ResourceConditions.Down.Code && IsSameService(alert.Subject, id))
                     || (!hasQuorum && alert.Code == QuorumConditions.NoQuorum.Code));
             _outages[id] = (since, isPaged);
             var isDue = Now - since > noticeTime + s_alertDelay;
@@ -77,6 +78,9 @@ internal sealed class OutageCheck(SimulatedCluster cluster, TimeSpan noticeTime)
             }
         }
     }
+
+    private bool IsSameService(string one, string other) => one == other || cluster.Hosts.Any(host =>
+        host.View is { } view && ServiceSet.Of(view.Cib.Configuration, one)?.Needs.Contains(other) is true);
 
     private void CheckAlert()
     {

@@ -46,6 +46,40 @@ public sealed class ConditionAlertTests : IAlertReceiver
     }
 
     [Fact]
+    public void Members_of_a_service_that_are_down_in_turn_are_one_outage()
+    {
+        var address = ResourceConditions.Down.Of("vip", "vip is down");
+        Observe(4, address);
+        Observe(4, s_down);
+        Observe(30, address);
+        Observe(11);
+        Assert.Equal(["firing resource-down/web", "resolved resource-down/web"], Sent);
+    }
+
+    [Fact]
+    public void An_outage_is_updated_once_for_each_new_failure()
+    {
+        foreach (var node in (string[])["n1", "n2", "n1", "n2"])
+        {
+            Observe(20, s_down with { Trigger = $"web@{node}", Text = node });
+            Observe(20, s_down);
+        }
+
+        Observe(20, ServiceConditions.Unreachable.Of("web", "unreachable"));
+        Assert.Equal(["n1", "n2", "unreachable"], _sent.Select(one => one.Details["text"]));
+        Assert.Equal(["firing resource-down/web"], Sent.Distinct());
+    }
+
+    [Theory]
+    [InlineData(50, 0)]
+    [InlineData(70, 1)]
+    public void A_slow_probe_delays_the_alert_for_a_minute_at_most(int seconds, int alerts)
+    {
+        Observe(seconds, ResourceConditions.Down.Of("vip", "") with { IsProbing = true }, s_down);
+        Assert.Equal(alerts, _sent.Count);
+    }
+
+    [Fact]
     public void A_new_coordinator_repeats_no_alert_and_ends_the_acknowledgment_too()
     {
         Observe(6, s_down);
@@ -78,19 +112,22 @@ public sealed class ConditionAlertTests : IAlertReceiver
             kinds, string.Join(' ', _sent.Where(one => AlertChecks.IsSubscribed(alert, one)).Select(one => one.Kind)));
     }
 
-    [Fact]
-    public void The_next_daemon_ends_the_alerts_that_a_node_sent_without_quorum()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_next_daemon_ends_the_alerts_that_a_node_sent_by_itself(bool isCommitted)
     {
         var folder = Directory.CreateTempSubdirectory("ha-conditions-");
         LocalEventLog Open() => new(
             folder.FullName, () => _world.View, this, _ => Task.FromResult<ChangeOutcome>(new ChangeOutcome.Ok(1, 1)),
             TimeProvider.System, _ => { });
-        _world.HasQuorum = false;
+        _world.HasQuorum = isCommitted;
         using (var first = Open())
         {
             var record = new ConditionRecord("no-quorum", "no-quorum", "", "", "critical", 1, "", "No quorum.", "");
             first.Add(ConditionMachine.ObservedBy("n1", new ConditionChange(record, IsOver: false)));
             Eventually.True(() => first.Counts is [{ Delivered: 1, Waiting: 0 }]);
+            Eventually.True(() => first.After(-1).Count == (isCommitted ? 0 : 1));
         }
 
         _world.HasQuorum = true;
@@ -136,8 +173,8 @@ public sealed class ConditionAlertTests : IAlertReceiver
         for (var end = _now + seconds; _now < end; _now++)
         {
             var configuration = _world.Cib.Configuration;
-            (_sightings, var changes) =
-                ConditionMachine.Step(_sightings, present, ConditionRecord.AllOf(configuration), _now);
+            (_sightings, var changes) = ConditionMachine.Step(
+                _sightings, present, ConditionRecord.AllOf(configuration), _now, configuration, []);
             foreach (var entry in ConditionMachine.Entries(changes, configuration))
             {
                 _world.Apply(entry);
