@@ -6,6 +6,7 @@ using Ha.Api.Replies;
 using Ha.Health;
 using Ha.Health.Facts;
 using Ha.Health.Records;
+using Ha.Health.Sources;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Policy;
@@ -27,9 +28,10 @@ internal static class StatusView
         var (view, plan, now, local) = input;
         var cib = view.Cib;
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
-        var resources = cib.Configuration.Resources
-            .Select(resource => WithFailover(ResourceOf(resource, plan, view, local, now), input)).ToList();
         var conditions = Conditions.Of(input);
+        var outages = conditions.Where(one => Incidents.IsServiceOutage(one.Kind.Code)).ToLookup(one => one.Subject);
+        var resources = cib.Configuration.Resources
+            .Select(resource => WithFailover(ResourceOf(resource, input, outages), input)).ToList();
         var nodes = NodesOf(view, plan, coordinator, local)
             .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view))
             .ConvertAll(node => node with { WebUrl = WebRecords.UrlOf(cib, node.Name) });
@@ -81,7 +83,6 @@ internal static class StatusView
             CanFailOverTo = FencedFailover.TargetsOf(input.Cib.Configuration, input.Plan, targets),
             NotReadyOn = targets.Obstacles.Count > 0 ? targets.Obstacles.ConvertAll(one => one.Node) : null,
             Check = check,
-            Down = resource.Down || check == RemoteChecks.Unreachable || members.Exists(member => member.Down),
             Members = members,
         };
     }
@@ -216,8 +217,9 @@ internal static class StatusView
         Note = node.IsStandby || node.IsMaintenance ? "" : node.Reason,
     };
 
-    private static ResourceReply ResourceOf(Resource resource, Plan plan, ReplicaView view, LocalFacts local, long now)
+    private static ResourceReply ResourceOf(Resource resource, HealthInput input, ILookup<string, Condition> outages)
     {
+        var (view, plan, now, local) = input;
         if (resource is not Primitive primitive)
         {
             IEnumerable<Resource> parts = resource switch
@@ -227,7 +229,7 @@ internal static class StatusView
                 Bundle { Child: { } child } => [child],
                 _ => [],
             };
-            var members = parts.Select(member => ResourceOf(member, plan, view, local, now)).ToList();
+            var members = parts.Select(member => ResourceOf(member, input, outages)).ToList();
             var states = members.Select(member => member.State).Distinct().ToList();
             return new ResourceReply
             {
@@ -249,8 +251,7 @@ internal static class StatusView
         var (cib, state) = (view.Cib, StateOf(known));
         var isUnconfirmed = known is not null && HealthRules.IsUnconfirmed(view, plan, known, local);
 
-        // A stopped fence device is no outage: it is only not monitored, and nodes can still use it.
-        var isDown = known is not null && !primitive.IsFencingDevice && HealthRules.IsDown(view, plan, known, local);
+        var isDown = outages[primitive.Id].Any(one => one.Kind == ResourceConditions.Down);
         return new ResourceReply
         {
             Id = primitive.Id,
@@ -260,7 +261,7 @@ internal static class StatusView
                 ? "unknown" : state,
             Stale = isUnconfirmed || (!view.IsActive && !local.HasStopped(primitive.Id))
                 || (known is not null && HealthRules.IsUnmonitored(cib, plan, known)),
-            Down = isDown,
+            Down = outages.Contains(primitive.Id),
             On = [.. known?.PromotedOn ?? [], .. (known?.ActiveOn ?? []).Except(known?.PromotedOn ?? [])],
             PromotedOn = [.. known?.PromotedOn ?? []],
             SinceSeconds = !view.IsActive && local.ResultOf(primitive.Id) is { } result

@@ -107,6 +107,7 @@ public sealed class ConditionTests
         s_cases[key].Raise(world);
         Assert.Contains(key, world.Status.Conditions!.Select(one => one.Key));
         Assert.Equal(Decisions(world.Status), Decisions(StatusView.Of(world.View, Scrambled(world.Plan), world.Now)));
+        AssertDownExactlyWithCriticalCondition(world.Status);
         s_cases[key].Clear(world);
         Assert.DoesNotContain(key, world.Status.Conditions!.Select(one => one.Key));
     }
@@ -188,6 +189,14 @@ public sealed class ConditionTests
         world.Do("transient n2 postgresql-lag-db 0");
         world.Apply(new CibChange.SetAttribute(node, "#finding-db", new Finding(code, "the disk hangs").Value, false, ""));
         Assert.Equal(isDown, world.Status.State == "DOWN");
+    }
+
+    private static void AssertDownExactlyWithCriticalCondition(StatusReply status)
+    {
+        var named = status.Conditions!.Where(one => one.Severity == "critical").Select(one => one.Subject).ToHashSet();
+        Assert.All(
+            status.Resources.SelectMany(StatusView.WithMembers),
+            row => Assert.Equal(StatusView.WithMembers(row).Any(one => named.Contains(one.Id)), row.Down));
     }
 
     private static Case Readiness(ResourceReadiness entry) => Attribute(
