@@ -16,10 +16,12 @@ internal enum Severity
     Critical,
 }
 
-/// <summary>A kind of problem. Its source declares it, and docs/monitoring.md lists it.</summary>
+/// <summary>A kind of problem. Its source declares it, and docs/conditions.md is generated from that.</summary>
 /// <param name="Code">The name in JSON, alerts and metrics. It never changes.</param>
 /// <param name="Severity">What the problem means for the cluster's state.</param>
-internal sealed record ConditionKind(string Code, Severity Severity)
+/// <param name="Meaning">One sentence for the manual.</param>
+/// <param name="Action">What the administrator should do, in Markdown.</param>
+internal sealed record ConditionKind(string Code, Severity Severity, string Meaning, string Action)
 {
     /// <summary>True for a risk that the configuration asks for. It needs no acknowledgment.</summary>
     public bool IsChosen { get; init; }

@@ -5,7 +5,9 @@ namespace Ha.Health.Sources;
 /// <summary>Alerts that do not reach their recipients.</summary>
 internal static class AlertConditions
 {
-    public static readonly ConditionKind Undelivered = new("alert-undelivered", Severity.Warning);
+    public static readonly ConditionKind Undelivered = new(
+        "alert-undelivered", Severity.Warning, "The last delivery to a recipient has failed.",
+        "Run `ha alerts test` on the node that the text names.");
 
     // The error is only in the journal, because it can contain a recipient's address.
     public static IEnumerable<Condition> Of(HealthInput input) =>

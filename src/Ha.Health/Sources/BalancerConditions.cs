@@ -8,11 +8,25 @@ namespace Ha.Health.Sources;
 /// <summary>Problems that the load balancers have published.</summary>
 internal static class BalancerConditions
 {
-    public static readonly ConditionKind NoServer = new("balancer-down", Severity.Critical);
-    public static readonly ConditionKind Bypassed = new("balancer-bypassed", Severity.Critical);
-    public static readonly ConditionKind Degraded = new("balancer-degraded", Severity.Warning);
-    public static readonly ConditionKind NoAddress = new("balancer-without-address", Severity.Warning);
-    public static readonly ConditionKind ServerFailing = new("server-failing", Severity.Warning);
+    public static readonly ConditionKind NoServer = new(
+        "balancer-down", Severity.Critical, "The active load balancer has no backend server in service.",
+        "Repair or undrain a server.");
+
+    public static readonly ConditionKind Bypassed = new(
+        "balancer-bypassed", Severity.Critical, "A node has a balancer's address, but does not run the balancer.",
+        "Let the balancer run there, or keep the address off that node.");
+
+    public static readonly ConditionKind Degraded = new(
+        "balancer-degraded", Severity.Warning, "A load balancer reports a problem on a node.",
+        "Follow the text.");
+
+    public static readonly ConditionKind NoAddress = new(
+        "balancer-without-address", Severity.Warning, "No node that runs a balancer has its address.",
+        "Start the resource that has the address.");
+
+    public static readonly ConditionKind ServerFailing = new(
+        "server-failing", Severity.Warning, "A backend server fails its check.",
+        "Repair the server, or drain it.");
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
         from balancer in BalancerReport.Configured(input.Cib.Configuration)

@@ -11,8 +11,13 @@ internal static class ClockConditions
     /// in seconds. The value thus stays true after a correction.</summary>
     public const string Attribute = "#clock-offset";
 
-    public static readonly ConditionKind ClusterWrong = new("cluster-clock-wrong", Severity.Warning);
-    public static readonly ConditionKind HostDiffers = new("host-clock-differs", Severity.Info);
+    public static readonly ConditionKind ClusterWrong = new(
+        "cluster-clock-wrong", Severity.Warning, "The cluster clock differs from the clocks of all hosts.",
+        "Check NTP, and run `ha cluster sync-clock`.");
+
+    public static readonly ConditionKind HostDiffers = new(
+        "host-clock-differs", Severity.Info, "A host's clock differs from the cluster clock.",
+        "Check NTP on all hosts.");
 
     // Date specifications are evaluated once a minute.
     private const long ToleranceSeconds = 60;

@@ -8,10 +8,21 @@ namespace Ha.Health.Sources;
 /// <summary>Cluster-wide modes that an administrator has set.</summary>
 internal static class ClusterConditions
 {
-    public static readonly ConditionKind FencingDisabled = new("fencing-disabled", Severity.Warning) { IsChosen = true };
-    public static readonly ConditionKind StopAll = new("stop-all-resources", Severity.Warning);
-    public static readonly ConditionKind Stopping = new("cluster-stopping", Severity.Critical);
-    public static readonly ConditionKind Maintenance = new("cluster-maintenance", Severity.Warning);
+    public static readonly ConditionKind FencingDisabled = new(
+        "fencing-disabled", Severity.Warning, "Fencing is off, so a split brain can corrupt data.",
+        "Configure and enable fencing.") { IsChosen = true };
+
+    public static readonly ConditionKind StopAll = new(
+        "stop-all-resources", Severity.Warning, "A cluster option or a stop of the cluster lets no resource run.",
+        "Remove the option, or cancel the stop.");
+
+    public static readonly ConditionKind Stopping = new(
+        "cluster-stopping", Severity.Critical, "A stop of the whole cluster has stopped services.",
+        "Let it finish, or run `ha cluster stop --cancel`.");
+
+    public static readonly ConditionKind Maintenance = new(
+        "cluster-maintenance", Severity.Warning, "No resource is started, stopped or monitored.",
+        "Run `ha resume` when your work is done.");
 
     public static IEnumerable<Condition> Of(HealthInput input)
     {

@@ -10,11 +10,25 @@ namespace Ha.Health.Sources;
 /// <summary>Databases that accept no writes, and risks that their agents do not report as warnings.</summary>
 internal static class DatabaseConditions
 {
-    public static readonly ConditionKind WritesBlocked = new(Finding.WritesBlocked, Severity.Critical);
-    public static readonly ConditionKind ReadOnly = new("database-read-only", Severity.Critical);
-    public static readonly ConditionKind RoleUnknown = new("database-role-unknown", Severity.Warning);
-    public static readonly ConditionKind Asynchronous = new("database-asynchronous", Severity.Info) { IsChosen = true };
-    public static readonly ConditionKind FailureLimit = new("database-failure-limit", Severity.Info) { IsChosen = true };
+    public static readonly ConditionKind WritesBlocked = new(
+        Finding.WritesBlocked, Severity.Critical, "A primary runs, but its commits do not complete.",
+        "Restore the replica or the disk that the text names.");
+
+    public static readonly ConditionKind ReadOnly = new(
+        "database-read-only", Severity.Critical, "Both PostgreSQL sites are standbys.",
+        "Promote one of the sites.");
+
+    public static readonly ConditionKind RoleUnknown = new(
+        "database-role-unknown", Severity.Warning, "An agent has not yet reported its server's role.",
+        "Wait for the probe. If it lasts, run `ha why NAME`.");
+
+    public static readonly ConditionKind Asynchronous = new(
+        "database-asynchronous", Severity.Info, "A failover can lose transactions, as configured.",
+        "Nothing, if you accept that loss.") { IsChosen = true };
+
+    public static readonly ConditionKind FailureLimit = new(
+        "database-failure-limit", Severity.Info, "A database has a finite migration-threshold, which can stop a healthy replica.",
+        "Set it to INFINITY.") { IsChosen = true };
 
     // A replica keeps replicating while its daemon restarts, and the new agent needs a moment to report that.
     private const int ReportSeconds = 30;

@@ -8,14 +8,37 @@ namespace Ha.Health.Sources;
 /// <summary>Fencing that has failed, or would fail.</summary>
 internal static class FencingConditions
 {
-    public static readonly ConditionKind Failed = new("fencing-failed", Severity.Warning);
-    public static readonly ConditionKind NoWatchdog = new("watchdog-missing", Severity.Warning);
-    public static readonly ConditionKind NoDevice = new("fence-device-missing", Severity.Warning);
-    public static readonly ConditionKind Wrong = new("fence-device-wrong", Severity.Warning);
-    public static readonly ConditionKind GuestElsewhere = new("guest-on-other-hypervisor", Severity.Info);
-    public static readonly ConditionKind Sbd = new("sbd-failed", Severity.Warning);
-    public static readonly ConditionKind NotUnfenced = new("node-not-unfenced", Severity.Warning);
-    public static readonly ConditionKind AboutToReset = new("node-about-to-reset", Severity.Warning);
+    public static readonly ConditionKind Failed = new(
+        "fencing-failed", Severity.Warning, "A node could not be fenced, so its resources cannot fail over.",
+        "Repair the fence device. If you have verified that the node is off, confirm that.");
+
+    public static readonly ConditionKind NoWatchdog = new(
+        "watchdog-missing", Severity.Warning, "A node has neither a fence device nor a working watchdog.",
+        "Run `ha check` on that node.");
+
+    public static readonly ConditionKind NoDevice = new(
+        "fence-device-missing", Severity.Warning, "No device can fence a node.",
+        "Add the node to a device's targets.");
+
+    public static readonly ConditionKind Wrong = new(
+        "fence-device-wrong", Severity.Warning, "A device has reported a running node as off, and is not trusted.",
+        "Correct its address or plug, and run `ha fence test`.");
+
+    public static readonly ConditionKind GuestElsewhere = new(
+        "guest-on-other-hypervisor", Severity.Info, "A node does not run on the hypervisor of one of its fence devices.",
+        "Nothing, if the guest was migrated.");
+
+    public static readonly ConditionKind Sbd = new(
+        "sbd-failed", Severity.Warning, "sbd could not reset a node, which therefore starts no resources.",
+        "Run `ha check` on that node.");
+
+    public static readonly ConditionKind NotUnfenced = new(
+        "node-not-unfenced", Severity.Warning, "A node has no access to the shared storage, and starts no resources.",
+        "Run `ha fence test` on that node.");
+
+    public static readonly ConditionKind AboutToReset = new(
+        "node-about-to-reset", Severity.Warning, "A slow fence device may still reset a node that has rejoined.",
+        "Wait. If it happens often, check the device's speed.");
 
     /// <summary>Returns the failed fencing of nodes that have not returned.</summary>
     public static IEnumerable<Condition> Failures(HealthInput input) =>

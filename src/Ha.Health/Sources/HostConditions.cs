@@ -6,9 +6,17 @@ namespace Ha.Health.Sources;
 /// <summary>Hosts that claim to be a node, and hosts that keep crashing.</summary>
 internal static class HostConditions
 {
-    public static readonly ConditionKind Duplicate = new("duplicate-host", Severity.Warning);
-    public static readonly ConditionKind Superseded = new("node-ran-twice", Severity.Critical);
-    public static readonly ConditionKind Restarting = new("host-restarting", Severity.Warning);
+    public static readonly ConditionKind Duplicate = new(
+        "duplicate-host", Severity.Warning, "A host that claims to be a member was kept out.",
+        "Power off the copy. If it is the real node, confirm it.");
+
+    public static readonly ConditionKind Superseded = new(
+        "node-ran-twice", Severity.Critical, "Two hosts have run as the same node at once.",
+        "Power off the copy, and check the data of the resources.");
+
+    public static readonly ConditionKind Restarting = new(
+        "host-restarting", Severity.Warning, "A host has crashed three times in 10 minutes.",
+        "Drain it, and check its power and hardware.");
 
     // A host that is kept out disconnects, so the cluster cannot see when it is switched off.
     private const long DuplicateSeconds = 30 * 60;

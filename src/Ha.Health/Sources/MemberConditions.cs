@@ -9,11 +9,21 @@ namespace Ha.Health.Sources;
 /// configured nodes that are not members. Also reports the state of the members' keys.</summary>
 internal static class MemberConditions
 {
-    public static readonly ConditionKind NotJoined = new("node-not-joined", Severity.Warning);
-    public static readonly ConditionKind NotListed = new("node-not-listed", Severity.Warning);
-    public static readonly ConditionKind Rotation = new("key-rotation-unfinished", Severity.Warning);
+    public static readonly ConditionKind NotJoined = new(
+        "node-not-joined", Severity.Warning, "A node was added, but has never joined.",
+        "Run its join command there, or remove the node.");
 
-    public static readonly ConditionKind KeysPending = new("node-keys-pending", Severity.Info);
+    public static readonly ConditionKind NotListed = new(
+        "node-not-listed", Severity.Warning, "A configured node is missing from the node list.",
+        "Add it to the list, or remove it from the configuration.");
+
+    public static readonly ConditionKind Rotation = new(
+        "key-rotation-unfinished", Severity.Warning, "Some nodes still accept the old cluster key.",
+        "Bring all nodes online, and repeat the rotation.");
+
+    public static readonly ConditionKind KeysPending = new(
+        "node-keys-pending", Severity.Info, "The nodes still share one key.",
+        "Bring all members online with version 1.0 or later.");
 
     public static IEnumerable<Condition> Of(HealthInput input) => OfflineWitnesses(input.View).Concat(
         MemberList.Of(input.Cib.Configuration) is { } list ? OfList(input.View, list) : WithoutList(input.View))

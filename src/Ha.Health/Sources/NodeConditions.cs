@@ -11,15 +11,41 @@ namespace Ha.Health.Sources;
 internal static class NodeConditions
 {
     /// <summary>Unclean, offline or pending. A failed node passes through all three, which is one problem.</summary>
-    public static readonly ConditionKind Down = new("node-down", Severity.Warning);
-    public static readonly ConditionKind Drained = new("node-drained", Severity.Warning);
-    public static readonly ConditionKind Maintenance = new("node-maintenance", Severity.Warning);
-    public static readonly ConditionKind DiskFull = new("disk-full", Severity.Warning);
-    public static readonly ConditionKind Certificate = new("certificate-expiry", Severity.Warning);
-    public static readonly ConditionKind Pacemaker = new("pacemaker-running", Severity.Warning);
-    public static readonly ConditionKind Takeover = new("takeover-unfinished", Severity.Warning);
-    public static readonly ConditionKind Patching = new("node-patching", Severity.Warning);
-    public static readonly ConditionKind PatchFailed = new("patch-failed", Severity.Warning);
+    public static readonly ConditionKind Down = new(
+        "node-down", Severity.Warning, "A node is offline, unclean or still joining.",
+        "Power it on, and start its daemon.");
+
+    public static readonly ConditionKind Drained = new(
+        "node-drained", Severity.Warning, "A node is in standby, and runs no resources.",
+        "Undrain it when your work is done.");
+
+    public static readonly ConditionKind Maintenance = new(
+        "node-maintenance", Severity.Warning, "A node's resources are not managed.",
+        "End its maintenance mode when your work is done.");
+
+    public static readonly ConditionKind DiskFull = new(
+        "disk-full", Severity.Warning, "The file system of a node's state directory is full.",
+        "Free some space there.");
+
+    public static readonly ConditionKind Certificate = new(
+        "certificate-expiry", Severity.Warning, "A node's TLS certificate is invalid, or expires soon.",
+        "Check the host's clock, and replace the certificate.");
+
+    public static readonly ConditionKind Pacemaker = new(
+        "pacemaker-running", Severity.Warning, "Pacemaker runs beside ha, and can start a second copy.",
+        "Follow the steps in the text, in their order.");
+
+    public static readonly ConditionKind Takeover = new(
+        "takeover-unfinished", Severity.Warning, "A takeover has stopped halfway, so nothing manages the resources.",
+        "Run `ha takeover` on all nodes.");
+
+    public static readonly ConditionKind Patching = new(
+        "node-patching", Severity.Warning, "A node is being patched.",
+        "Wait.");
+
+    public static readonly ConditionKind PatchFailed = new(
+        "patch-failed", Severity.Warning, "The patch of a node has failed.",
+        "Correct the cause, and repeat the patch there.");
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
         SecondManagers(input.Cib).Concat(Takeovers(input.Cib)).Concat(Unavailable(input))

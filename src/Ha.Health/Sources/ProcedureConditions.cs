@@ -5,7 +5,9 @@ namespace Ha.Health.Sources;
 /// <summary>Procedures that have failed. Their client may have exited before it could show the error.</summary>
 internal static class ProcedureConditions
 {
-    public static readonly ConditionKind Failed = new("procedure-failed", Severity.Warning);
+    public static readonly ConditionKind Failed = new(
+        "procedure-failed", Severity.Warning, "A procedure, such as a rolling restart, has failed.",
+        "Correct the cause, and start it again.");
 
     // A patch has conditions of its own.
     public static IEnumerable<Condition> Of(HealthInput input) =>

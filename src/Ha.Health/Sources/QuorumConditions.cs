@@ -10,9 +10,17 @@ namespace Ha.Health.Sources;
 /// <summary>Lost quorum, and problems with the connections between nodes.</summary>
 internal static class QuorumConditions
 {
-    public static readonly ConditionKind NoQuorum = new("no-quorum", Severity.Unknown);
-    public static readonly ConditionKind PeerProblem = new("peer-problem", Severity.Warning);
-    public static readonly ConditionKind LinkDown = new("link-down", Severity.Warning);
+    public static readonly ConditionKind NoQuorum = new(
+        "no-quorum", Severity.Unknown, "This node has no quorum, and does not know what runs elsewhere.",
+        "Run `ha status` on the other nodes. Start them, or repair the network.");
+
+    public static readonly ConditionKind PeerProblem = new(
+        "peer-problem", Severity.Warning, "This node cannot work with a peer, for example because of its key, its port or missing heartbeats.",
+        "Follow the text, and compare it with `ha status` on the peer.");
+
+    public static readonly ConditionKind LinkDown = new(
+        "link-down", Severity.Warning, "A network link between two members is down.",
+        "Repair the link.");
 
     public static IEnumerable<Condition> Of(HealthInput input) => input.View.PeerProblems
         .Select(problem => OfPeer(input.View.Self, problem))

@@ -6,8 +6,13 @@ namespace Ha.Health.Sources;
 /// <summary>Internal state that this node or another one cannot read.</summary>
 internal static class RecordConditions
 {
-    public static readonly ConditionKind Unreadable = new("record-unreadable", Severity.Warning);
-    public static readonly ConditionKind Outdated = new("node-outdated", Severity.Warning);
+    public static readonly ConditionKind Unreadable = new(
+        "record-unreadable", Severity.Warning, "An internal record is damaged.",
+        "Find it with `ha records list`, and restore or remove it.");
+
+    public static readonly ConditionKind Outdated = new(
+        "node-outdated", Severity.Warning, "A node runs an older release than the cluster uses.",
+        "Upgrade that node.");
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
     [

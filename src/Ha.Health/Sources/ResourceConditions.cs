@@ -9,13 +9,33 @@ namespace Ha.Health.Sources;
 /// <summary>Resources that do not run as configured.</summary>
 internal static class ResourceConditions
 {
-    public static readonly ConditionKind Down = new("resource-down", Severity.Critical);
-    public static readonly ConditionKind Degraded = new("resource-degraded", Severity.Warning);
-    public static readonly ConditionKind Restarting = new("resource-restarting", Severity.Warning);
-    public static readonly ConditionKind NotStopped = new("resource-not-stopped", Severity.Warning);
-    public static readonly ConditionKind Unstable = new("resource-unstable", Severity.Warning);
-    public static readonly ConditionKind FailureIgnored = new("failure-ignored", Severity.Warning);
-    public static readonly ConditionKind AgentWarning = new("agent-warning", Severity.Warning);
+    public static readonly ConditionKind Down = new(
+        "resource-down", Severity.Critical, "A resource should run, and serves no clients.",
+        "Run `ha why NAME`, correct the failure that it names, and run `ha cleanup`.");
+
+    public static readonly ConditionKind Degraded = new(
+        "resource-degraded", Severity.Warning, "A resource or fence device does not run as configured, but causes no outage.",
+        "Run `ha why NAME`.");
+
+    public static readonly ConditionKind Restarting = new(
+        "resource-restarting", Severity.Warning, "A requested restart is in progress.",
+        "Wait.");
+
+    public static readonly ConditionKind NotStopped = new(
+        "resource-not-stopped", Severity.Warning, "A disabled or removed resource may still run.",
+        "Look for a failed stop or for maintenance mode with `ha why NAME`.");
+
+    public static readonly ConditionKind Unstable = new(
+        "resource-unstable", Severity.Warning, "A resource runs again after several failures in a row.",
+        "Look for the cause in the service's log.");
+
+    public static readonly ConditionKind FailureIgnored = new(
+        "failure-ignored", Severity.Warning, "A monitor fails, and the configuration ignores that.",
+        "Repair or restart the resource.");
+
+    public static readonly ConditionKind AgentWarning = new(
+        "agent-warning", Severity.Warning, "An agent reports a problem of a running resource.",
+        "Follow the text.");
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
     [

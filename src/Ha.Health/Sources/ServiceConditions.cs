@@ -9,12 +9,29 @@ namespace Ha.Health.Sources;
 /// <summary>Services that clients cannot reach, or whose failover would not work.</summary>
 internal static class ServiceConditions
 {
-    public static readonly ConditionKind Unreachable = new("service-unreachable", Severity.Critical);
-    public static readonly ConditionKind NoSpareNode = new("no-spare-node", Severity.Warning);
-    public static readonly ConditionKind NotReady = new("node-not-ready", Severity.Info);
-    public static readonly ConditionKind NodesDiffer = new("nodes-differ", Severity.Info);
-    public static readonly ConditionKind SecondCopy = new("second-copy", Severity.Warning);
-    public static readonly ConditionKind SecondCopyStopped = new("second-copy-stopped", Severity.Info);
+    public static readonly ConditionKind Unreachable = new(
+        "service-unreachable", Severity.Critical, "A service runs, but other nodes cannot reach it at its address.",
+        "Check the firewall and the routes of its node.");
+
+    public static readonly ConditionKind NoSpareNode = new(
+        "no-spare-node", Severity.Warning, "No other node could take over a service.",
+        "Repair the standby that the text names.");
+
+    public static readonly ConditionKind NotReady = new(
+        "node-not-ready", Severity.Info, "A node could not start a service.",
+        "Correct what the text names on that node.");
+
+    public static readonly ConditionKind NodesDiffer = new(
+        "nodes-differ", Severity.Info, "A service's files or version differ between nodes.",
+        "Deploy the same release on all nodes.");
+
+    public static readonly ConditionKind SecondCopy = new(
+        "second-copy", Severity.Warning, "A service was started outside the cluster, and that copy still runs.",
+        "Find what starts it, and disable that.");
+
+    public static readonly ConditionKind SecondCopyStopped = new(
+        "second-copy-stopped", Severity.Info, "The cluster has stopped a copy that was started outside it.",
+        "Restart services only through the cluster.");
 
     public static IEnumerable<Condition> Of(HealthInput input) => !input.View.IsActive ? [] :
     [

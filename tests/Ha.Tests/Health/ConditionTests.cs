@@ -1,4 +1,3 @@
-using System.Reflection;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Reports;
@@ -15,7 +14,6 @@ using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
-using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Health;
 
@@ -113,16 +111,9 @@ public sealed class ConditionTests
     }
 
     [Fact]
-    public void Each_code_has_a_case_and_is_in_the_manual()
-    {
-        var codes = typeof(Condition).Assembly.GetTypes()
-            .SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
-            .Where(field => field.FieldType == typeof(ConditionKind))
-            .Select(field => ((ConditionKind)field.GetValue(null)!).Code).Order().ToList();
-        Assert.Equal(codes, s_cases.Keys.Select(key => key.Split('/')[0]).Order());
-        var manual = System.IO.File.ReadAllText($"{SourceTree.Root}/docs/monitoring.md");
-        Assert.All(codes, code => Assert.Contains($"`{code}`", manual, StringComparison.Ordinal));
-    }
+    public void Each_code_has_a_case() => Assert.Equal(
+        ConditionPageTests.Kinds.Select(kind => kind.Code).Order(),
+        s_cases.Keys.Select(key => key.Split('/')[0]).Order());
 
     [Theory]
     [InlineData("lose n2", "node-down/n2")]
