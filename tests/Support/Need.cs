@@ -42,6 +42,7 @@ internal enum Need
     AwsCli,
     FenceDevices,
     Promtool,
+    Alertmanager,
 
     /// <summary>Root, the lab's packages, and a published build of ha.</summary>
     Lab,

@@ -63,6 +63,7 @@ internal static class Requirements
         Need.Wrk => Package("wrk", "/usr/bin/wrk"),
         Need.Iperf3 => Package("iperf3", "/usr/bin/iperf3"),
         Need.Nftables => WhyMissing(Need.Namespaces) ?? Package("nftables", "/usr/sbin/nft"),
+        Need.Alertmanager => Package("prometheus-alertmanager", "/usr/bin/prometheus-alertmanager"),
         Need.Promtool => Package("prometheus", "/usr/bin/promtool"),
 
         Need.Lab => WhyMissing(Need.Namespaces) ?? WhyMissing(Need.Python) ?? WhyMissing(Need.ResourceAgents)

@@ -21,7 +21,7 @@ STORAGE_AREAS = ("drbd", "shared-disk", "scsi")
 DEBIAN_PACKAGES = {
     "gate": f"{LAB} {DATABASES} chromium keepalived libpcap0.8",
     "model": "spin gcc libc6-dev",
-    "integration": "iproute2 pacemaker-cli-utils prometheus systemd",
+    "integration": "iproute2 pacemaker-cli-utils prometheus prometheus-alertmanager systemd",
     "lab": f"{LAB} curl",
     "scenarios": f"{LAB} {DATABASES} curl prometheus",
     "soak": f"{LAB} curl",

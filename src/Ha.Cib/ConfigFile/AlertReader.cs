@@ -15,6 +15,8 @@ internal static class AlertReader
     [
         (Alert.Mail, ["server", "tls", "from", "user", "password"], "email addresses, such as ops@example.com"),
         (Alert.Webhook, ["header", "secret"], "URLs, such as https://chat.example.com/hook"),
+        (Alert.Alertmanager, ["header", "secret"], "URLs, such as http://monitor.example.com:9093"),
+        (Alert.PagerDuty, ["secret"], "the URL of the Events API, such as https://events.pagerduty.com/v2/enqueue"),
         (Alert.Journal, [], null),
     ];
 
@@ -58,7 +60,28 @@ internal static class AlertReader
         }
 
         body.RejectUnknownKeys(SchemaCatalog.Alert);
-        return alert;
+        return alert.Path is Alert.Alertmanager or Alert.PagerDuty ? AsPager(body, alert) : alert;
+    }
+
+    // Alertmanager routes by severity. By default, PagerDuty pages for every alert.
+    private static Alert AsPager(FileScope body, Alert alert)
+    {
+        foreach (var type in alert.Events.Intersect(s_events).Where(type => !Alert.IsOwnEvent(type)).Take(1))
+        {
+            ReportError(
+                body, "events", $"contains '{type}', which {alert.Path} cannot send, because such events are never resolved",
+                "write conditions or outages");
+        }
+
+        if (alert.Path == Alert.PagerDuty && alert.Parameters.GetValueOrDefault("secret") is null or "")
+        {
+            body.Diagnostics.Error(
+                "HA2003", body.Place, $"{body.Path} has no integration key",
+                "store the key with 'ha secret set NAME', and write params.secret = \"secret://NAME\"");
+        }
+
+        var usual = alert.Path == Alert.PagerDuty ? Alert.Outages : Alert.Conditions;
+        return alert.Events.IsEmpty ? alert with { Events = [usual] } : alert;
     }
 
     private static void ReportError(FileScope body, string name, string what, string fix) =>

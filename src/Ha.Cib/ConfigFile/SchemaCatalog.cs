@@ -129,27 +129,31 @@ public static class SchemaCatalog
     /// <summary>The schema of an alert.</summary>
     public static SchemaSection Alert { get; } = new("alerts.ID", "A notification by email, webhook, journal entry or program",
     [
-        Text("path", "How the alert is sent: the built-in sender ha:mail, ha:webhook or ha:journal, or the path of a program "
-            + "that exists on every node and is run as root or hacluster on the coordinator node (Pacemaker's DC); required"),
-        List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for ha:webhook. To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
-        List("events", "The event types to send: conditions (each problem when it begins and ends), outages (only the critical ones), nodes, fencing, resources, attributes (default: nodes, fencing and resources)"),
+        Text("path", "How the alert is sent: the built-in sender ha:mail, ha:webhook, ha:alertmanager, ha:pagerduty or ha:journal, "
+            + "or the path of a program that exists on every node and is run as root or hacluster on the coordinator node (Pacemaker's DC); required"),
+        List("recipients", "The recipients, each notified separately: email addresses for ha:mail, URLs for the HTTP senders. "
+            + "To keep a recipient out of the file, store it with 'ha secret set NAME' and write secret://NAME"),
+        List("events", "The event types to send: conditions (each problem when it begins and ends), outages (only the critical ones), "
+            + "nodes, fencing, resources, attributes (default: conditions for ha:alertmanager, outages for ha:pagerduty, "
+            + "otherwise nodes, fencing and resources)"),
         List("attributes", "Send alerts about changes of these node attributes only (default: all). Requires 'attributes' in the alert's 'events' list"),
         new("timeout", ValueKind.Duration, "30s", "Time limit for one delivery attempt"),
         new("retry-for", ValueKind.Duration, "1h", "How long a failed delivery is retried. Later events for that recipient wait meanwhile"),
         Text("timestamp-format", "The format of the time that an alert program gets in the variable CRM_alert_timestamp, as for date(1) (default: %H:%M:%S.%06N)"),
-        Object("params", "Environment variables for an alert program, or the settings of ha:mail and ha:webhook, such as the SMTP server (see alerts.ID.params)"),
+        Object("params", "Environment variables for an alert program, or the settings of a built-in sender (see alerts.ID.params)"),
     ]);
 
-    /// <summary>The parameters of the built-in alert types ha:mail and ha:webhook.</summary>
-    public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Parameters of the built-in alert senders ha:mail (email) and ha:webhook (HTTP)",
+    /// <summary>The parameters of the built-in alert types.</summary>
+    public static SchemaSection AlertParameters { get; } = new("alerts.ID.params", "Parameters of the built-in alert senders",
     [
         Text("server", "For ha:mail, the SMTP server as HOST or HOST:PORT (default: localhost:25)"),
         Text("tls", "For ha:mail, when to use TLS: auto (if the server offers it), always (needs a trusted certificate) or never (default: 'always' if a password is set, otherwise 'auto')"),
         Text("from", "For ha:mail, the sender's address (default: ha@HOST, where HOST is the host name of the node that sends the email)"),
         Text("user", "For ha:mail, the user name for SMTP authentication"),
         Text("password", "For ha:mail, the SMTP password, as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
-        Text("header", "For ha:webhook, the name of an HTTP header to send, such as Authorization. The key 'secret' gives its value"),
-        Text("secret", "For ha:webhook, the value of the HTTP header named in 'header', as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
+        Text("header", "For ha:webhook and ha:alertmanager, the name of an HTTP header to send, such as Authorization. The key 'secret' gives its value"),
+        Text("secret", "The value of the HTTP header named in 'header', or the integration key for ha:pagerduty, "
+            + "as secret://NAME (stored with 'ha secret set NAME'), file:///PATH or cred://NAME (a systemd credential)"),
     ]);
 
     /// <summary>All sections, in the order in which reference.conf lists them.</summary>

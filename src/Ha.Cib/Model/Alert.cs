@@ -15,6 +15,9 @@ public sealed record Alert
     /// <summary>The built-in method that sends an HTTP request.</summary>
     public const string Webhook = "ha:webhook";
 
+    /// <summary>The built-in methods that open and resolve incidents, and so send only conditions.</summary>
+    public const string Alertmanager = "ha:alertmanager", PagerDuty = "ha:pagerduty";
+
     /// <summary>The built-in method that writes to the journal of the sending host.</summary>
     public const string Journal = "ha:journal";
 

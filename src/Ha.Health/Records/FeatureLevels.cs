@@ -45,6 +45,9 @@ internal static class FeatureLevels
     /// <summary>The first level at which a daemon acts on a witness's request to be patched.</summary>
     public const int WitnessPatches = 4;
 
+    /// <summary>The first level with the senders for pagers. A lower one would take them for programs.</summary>
+    public const int Pagers = 4;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -83,6 +86,8 @@ internal static class FeatureLevels
                 .Where(one => CommandSecrets.ReferencesOf(one).Any()).Select(one => one.Id))),
         new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
             .Where(one => one.Kind == ProcedureNames.RollingRestart).Select(one => one.Id))),
+        new("alerts to Alertmanager and PagerDuty", Pagers, Adds(configuration => configuration.Alerts
+            .Where(one => one.Path is Alert.Alertmanager or Alert.PagerDuty).Select(one => one.Id))),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
             configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];

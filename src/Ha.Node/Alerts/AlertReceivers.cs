@@ -56,7 +56,7 @@ internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal
         {
             Alert.Journal => WriteToJournal(notification),
             Alert.Mail => await SendWithTimeout(_mail, notification, cancel),
-            Alert.Webhook => await SendWithTimeout(_web, notification, cancel),
+            Alert.Webhook or Alert.Alertmanager or Alert.PagerDuty => await SendWithTimeout(_web, notification, cancel),
             _ => await RunProgram(notification, cancel),
         };
     }

@@ -18,6 +18,7 @@ internal sealed class DeliveryWorker
     private volatile Alert _alert;
     private volatile bool _isUnresponsive;
     private long _handled;
+    private Task? _repeatPause;
 
     /// <summary>Starts the worker.</summary>
     /// <param name="alert">The alert's settings.</param>
@@ -94,7 +95,15 @@ internal sealed class DeliveryWorker
     private async Task DeliverBatch()
     {
         await _term.WaitUntilMaySend(_closed.Token);
-        var page = await _ports.Backlog.ReadAfter(Handled, _closed.Token);
+        var reading = _ports.Backlog.ReadAfter(Handled, _closed.Token);
+        while (_alert.Path == Alert.Alertmanager && await Task.WhenAny(RepeatPause(), reading) != reading)
+        {
+            _closed.Token.ThrowIfCancellationRequested();
+            await RepeatOpenConditions();
+            _repeatPause = null;
+        }
+
+        var page = await reading;
         if (!page.IsComplete)
         {
             RecordLoss("some alerts may not have been sent, because events are missing from this node's history. Run 'ha events' on another node to see the missing events.");
@@ -111,6 +120,27 @@ internal sealed class DeliveryWorker
         _term.OnProgress();
     }
 
+    private Task RepeatPause() => _repeatPause ??= Task.Delay(PagerFormats.RepeatInterval, _ports.Time, _closed.Token);
+
+    // This runs between deliveries, so that a repetition cannot follow the end of its condition.
+    private async Task RepeatOpenConditions()
+    {
+        await _term.WaitUntilMaySend(_closed.Token);
+        var (alert, now) = (_alert, _ports.Time.GetUtcNow());
+        var open = _term.OpenConditions(Handled).Select(one => ConditionAlerts.Of(new(one, IsOver: false)));
+        foreach (var (place, firing) in open.Where(one => AlertChecks.IsSubscribed(alert, one)).Index())
+        {
+            var entry = new AlertEntry(place, firing, now, now.ToUnixTimeSeconds());
+            if (_closed.IsCancellationRequested || (await Send(alert, entry)).Error.Length > 0)
+            {
+                return;
+            }
+        }
+    }
+
+    private Task<DeliveryResult> Send(Alert alert, AlertEntry entry) => AlertReceivers.Guarded(
+        () => _ports.Receiver.Send(AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End), _ports.End);
+
     private async Task Deliver(AlertEntry entry)
     {
         var began = _ports.Time.GetTimestamp();
@@ -123,9 +153,7 @@ internal sealed class DeliveryWorker
                 return;
             }
 
-            var answer = await AlertReceivers.Guarded(
-                () => _ports.Receiver.Send(AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End),
-                _ports.End);
+            var answer = await Send(alert, entry);
             _isUnresponsive = answer is { IsFinal: false, Error.Length: > 0 };
             if (answer.Error.Length == 0)
             {

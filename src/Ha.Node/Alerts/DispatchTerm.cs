@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Node.Alerts;
 
@@ -60,6 +61,10 @@ internal sealed class DispatchTerm
 
     /// <summary>The most recently received CIB.</summary>
     public Cib Cib => _view.Cib;
+
+    /// <summary>Returns the open conditions, or none if the state is older than an event that was delivered.</summary>
+    public ValueList<ConditionRecord> OpenConditions(long handled) => _view is var view
+        && AlertEntry.EndOf(view.CommitIndex) >= handled ? ConditionRecord.AllOf(view.Cib.Configuration) : [];
 
     /// <summary>One worker for each recipient of each alert.</summary>
     public IEnumerable<DeliveryWorker> Workers => _workers.Values;

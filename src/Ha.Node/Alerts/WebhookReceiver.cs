@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Ha.Api.Replies;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Alerts;
 
@@ -28,8 +29,13 @@ internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
             return new DeliveryResult("the recipient is not an http or https URL", IsFinal: true);
         }
 
-        using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(
-            ReplyOf(notification), ReplyJson.Compact.AlertReply));
+        address = notification.Alert.Path == Alert.Alertmanager ? PagerFormats.AlertmanagerUrl(address) : address;
+        using var content = new ByteArrayContent(notification.Alert.Path switch
+        {
+            Alert.Alertmanager => Encoding.UTF8.GetBytes(PagerFormats.ForAlertmanager(notification).ToJsonString()),
+            Alert.PagerDuty => Encoding.UTF8.GetBytes(PagerFormats.ForPagerDuty(notification).ToJsonString()),
+            _ => JsonSerializer.SerializeToUtf8Bytes(ReplyOf(notification), ReplyJson.Compact.AlertReply),
+        });
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = content };
         request.Headers.Add("Idempotency-Key", notification.Id);

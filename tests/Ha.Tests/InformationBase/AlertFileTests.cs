@@ -48,7 +48,7 @@ public sealed class AlertFileTests
     }
 
     [Theory]
-    [InlineData("path = \"ha:mial\"", "1:19 HA2011 alerts.a.path is 'ha:mial', which is not a built-in alert type (use one of: ha:mail, ha:webhook, ha:journal); did you mean ha:mail?")]
+    [InlineData("path = \"ha:mial\"", "1:19 HA2011 alerts.a.path is 'ha:mial', which is not a built-in alert type (use one of: ha:mail, ha:webhook, ha:alertmanager, ha:pagerduty, ha:journal); did you mean ha:mail?")]
     [InlineData("path = \"ha:mail\"", "1:10 HA2003 alerts.a has no recipients; write email addresses, such as ops@example.com")]
     [InlineData("path = \"ha:mail\", recipients = [ops]", "1:43 HA2011 alerts.a.recipients contains the invalid recipient 'ops'; write email addresses, such as ops@example.com")]
     [InlineData("path = \"ha:webhook\", recipients = [\"ftp://x\"]", "1:46 HA2011 alerts.a.recipients contains the invalid recipient 'ftp://x'; write URLs, such as https://chat.example.com/hook")]
@@ -58,6 +58,8 @@ public sealed class AlertFileTests
     [InlineData("path = /x, attributes = [p]",
         "1:36 HA2011 alerts.a.attributes has no effect, because this alert's 'events' list does not include changes of node attributes; add the event type 'attributes' to that list")]
     [InlineData("path = /x, params { password = hunter2 }", "1:43 HA2104 alerts.a.params.password is a secret in plain text; store the value with 'ha secret set NAME'")]
+    [InlineData("path = \"ha:pagerduty\", recipients = [\"https://x\"]", "1:10 HA2003 alerts.a has no integration key")]
+    [InlineData("events = [nodes], path = \"ha:alertmanager\", recipients = [\"https://x\"]", "1:21 HA2011 alerts.a.events contains 'nodes', which ha:alertmanager cannot send")]
     public void A_mistake_is_said_with_its_place_and_what_to_do(string body, string expected)
     {
         var errors = Read($"alerts.a {{ {body} }}").Diagnostics.Where(item => item.Severity == Severity.Error).ToList();

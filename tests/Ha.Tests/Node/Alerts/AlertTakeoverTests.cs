@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
 
 namespace Ha.Tests.Node.Alerts;
@@ -9,6 +10,30 @@ namespace Ha.Tests.Node.Alerts;
 /// </summary>
 public sealed partial class AlertTakeoverTests
 {
+    [Fact]
+    public void Alertmanager_gets_a_condition_again_until_it_ends()
+    {
+        var alert = new Alert { Id = "am", Path = Alert.Alertmanager, Recipients = ["am"], Events = [Alert.Conditions] };
+        var ending = new ConditionRecord("disk-full/n1", "disk-full", "n1", "n1", "warning", 1, "", "ending", "");
+        int Count(string text) => _receivers.Of("am").Count(one => one == text);
+        _cib = _cib with { Configuration = _cib.Configuration with { Alerts = [alert] } };
+        Commit(Epoch("n1", "n1", "n2"));
+        Commit(ending.Store(_cib.Configuration), (ending with { Key = "other", Text = "lasting" }).Store(_cib.Configuration));
+        Until(() => PassMinute() && Count("WARNING: ending") >= 3);
+
+        Commit(ending.Remove(_cib.Configuration));
+        Until(() => Count("RESOLVED: ending") == 1);
+        var (ended, lasting) = (Count("WARNING: ending"), Count("WARNING: lasting"));
+        Until(() => PassMinute() && Count("WARNING: lasting") >= lasting + 2);
+        Assert.Equal(ended, Count("WARNING: ending"));
+
+        bool PassMinute()
+        {
+            _time.Advance(TimeSpan.FromMinutes(1));
+            return true;
+        }
+    }
+
     [Fact]
     public void A_receiver_that_is_dead_for_ten_minutes_gets_each_event_once_and_holds_up_no_other()
     {
