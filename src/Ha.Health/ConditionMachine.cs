@@ -6,13 +6,17 @@ namespace Ha.Health;
 /// <summary>The beginning, a new cause or the end of a condition.</summary>
 internal sealed record ConditionChange(ConditionRecord Record, bool IsOver)
 {
+    /// <summary>The first word of an end's text. It is a stored format, because the history has only the
+    /// text.</summary>
+    public const string Resolved = "RESOLVED";
+
     /// <summary>Returns what a committed change says about a condition, or null.</summary>
     public static ConditionChange? Of(CibChange change) =>
         change is CibChange.SetProperty set && set.Name.StartsWith(ConditionRecord.Prefix, StringComparison.Ordinal)
         && ConditionRecord.Parse(set.Value ?? set.Seen) is { } record ? new(record, IsOver: set.Value is null) : null;
 
     /// <summary>The text of its event and its alert.</summary>
-    public string Text => $"{(IsOver ? "RESOLVED" : Record.Severity.ToUpperInvariant())}: {Record.Text}";
+    public string Text => $"{(IsOver ? Resolved : Record.Severity.ToUpperInvariant())}: {Record.Text}";
 }
 
 /// <summary>When a condition was first and last seen, in Unix seconds.</summary>

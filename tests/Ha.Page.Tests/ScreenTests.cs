@@ -103,6 +103,8 @@ public sealed class ScreenTests(Browser browser)
         await page.Keyboard.PressAsync("2");
         var story = page.Locator(".happened").First;
         await Expect(story).ToContainTextAsync("beta was lost");
+        await Expect(page.Locator(".incident").First.Locator("li b"))
+            .ToContainTextAsync(["detection", "fencing", "start", "served"]);
         await Browser.Picture(page, $"{width}-{(isDark ? "dark" : "light")}-3-events");
         await Browser.AssertOpenToAll(page);
         await story.Locator(".again").FocusAsync();

@@ -216,6 +216,9 @@ internal sealed record EventsReply
 
     public required IReadOnlyList<EventReply> Events { get; init; }
 
+    /// <summary>The outages in the period, oldest first; omitted unless they were requested.</summary>
+    public IReadOnlyList<IncidentReply>? Incidents { get; init; }
+
     /// <summary>Pass this number as the <c>after</c> query parameter to get subsequent events.</summary>
     public required long Last { get; init; }
 

@@ -18,6 +18,11 @@ internal static class EventsText
     /// <param name="today">The current time. Events from other days also show their date and time zone.</param>
     public static string Of(EventsReply events, bool withCause, DateTimeOffset today)
     {
+        if (events.Incidents is { } incidents)
+        {
+            return incidents.Count == 0 ? "The events show no outage.\n" : string.Join('\n', incidents.Select(Of));
+        }
+
         var text = new StringBuilder();
         var date = today.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         foreach (var item in MembershipText.Visible(events.Events).Where(item => !IsDatabaseRecord(item)))
@@ -33,6 +38,15 @@ internal static class EventsText
         }
 
         return text.ToString();
+    }
+
+    private static string Of(IncidentReply incident)
+    {
+        static string Line(IncidentStepReply step, int index) => PlainText.Line(
+            $"  {step.At.Substring(DateLength + 1, 12)} {(index == 0 ? "" : $"+{step.Seconds:0.0} s"),10}  {step.Step,-9}  {step.Text}"
+            + (step.Count > 1 ? $" ({step.Count} times)" : "")) + '\n';
+        var length = incident.Seconds is { } seconds ? $"was down for at least {seconds:0.0} s" : "went down, and the events show no end";
+        return $"{incident.Steps[0].At[..DateLength]} (UTC): {incident.Service} {length}\n{string.Concat(incident.Steps.Select(Line))}";
     }
 
     // True for an update of a database agent's internal record. The JSON output still has these events.

@@ -53,8 +53,11 @@ internal static class ConditionAlerts
     }
 
     /// <summary>Returns the event and the alert of a node without quorum.</summary>
-    public static OutageEvent LocalEventOf(ConditionChange change) =>
-        new(Kind, change.Record.Node, "", change.Text, Of(change)) { Code = change.Record.Code };
+    public static OutageEvent LocalEventOf(ConditionChange change)
+    {
+        var resource = Incidents.IsServiceOutage(change.Record.Code) ? change.Record.Subject : "";
+        return new(Kind, change.Record.Node, resource, change.Text, Of(change)) { Code = change.Record.Code };
+    }
 
     public static bool IsSubscribed(Alert alert, AlertEvent happened) => alert.Events.Contains(Alert.Conditions)
         || (alert.Events.Contains(Alert.Outages) && happened.Details.GetValueOrDefault("severity") == Verdict.Critical);

@@ -35,7 +35,10 @@ internal static class OutageEvents
 
         // Every node of a partition sends this alert. They cannot agree on one sender while the membership changes.
         LocalEvent.NodeLost lost => new OutageEvent(
-            "member", lost.Node, "", $"{lost.Node} was lost", AlertChecks.OfNode(lost.Node, "lost")),
+            "member", lost.Node, "", $"{lost.Node} was lost", AlertChecks.OfNode(lost.Node, "lost"))
+        {
+            Code = EventCodes.NodeUnreachable,
+        },
         LocalEvent.FencingEnded { Record: var record } => new OutageEvent(
             "fence", record.Target, "",
             record.State == FencingState.Succeeded
@@ -43,11 +46,12 @@ internal static class OutageEvents
                 : $"fencing of {record.Target} failed: {record.Error}",
             AlertChecks.OfFencing(record, record.State == FencingState.Succeeded, record.Error))
         {
-            Code = record.State == FencingState.Succeeded ? EventCodes.NodeFenced : null,
+            Code = record.State == FencingState.Succeeded ? EventCodes.NodeFenced : EventCodes.FencingAttemptFailed,
         },
         LocalEvent.OperationEnded { Result: var result } => OfResult(result),
         LocalEvent.PeerProblemChanged { IsOver: false, Problem: var problem } =>
-            OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
+            OfNode(problem.Node, CodeOf(problem.Kind), problem.Text)
+                with { Code = problem.Kind == PeerProblemKind.NoHeartbeat ? EventCodes.NodeSilent : null },
         LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
             problem.Node, $"{CodeOf(problem.Kind)}-resolved",
             $"{view.Self} no longer detects the problem '{CodeOf(problem.Kind)}' for {problem.Node}{(problem.Address.Length > 0 ? $" (address {problem.Address})" : "")}"),

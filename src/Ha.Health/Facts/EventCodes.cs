@@ -11,6 +11,20 @@ internal static class EventCodes
     public const string NodeConfirmedOff = "node-confirmed-off";
     public const string ClusterRestarted = "cluster-restarted";
 
+    /// <summary>A node has missed heartbeats, but does not count as failed yet.</summary>
+    public const string NodeSilent = "node-silent";
+
+    /// <summary>A node without quorum has lost another one, which may well be a member.</summary>
+    public const string NodeUnreachable = "node-unreachable";
+
+    public const string FencingRequested = "fencing-requested";
+    public const string FencingAttemptFailed = "fencing-attempt-failed";
+    public const string OperationFailed = "operation-failed";
+    public const string ResourceStarting = "resource-starting";
+    public const string ResourceStarted = "resource-started";
+    public const string ResourcePromoted = "resource-promoted";
+    public const string ResourceStopped = "resource-stopped";
+
     /// <summary>An operation that a node ran without quorum, and that the log therefore lacks.</summary>
     public const string UnloggedOperation = "unlogged-operation";
 

@@ -165,8 +165,9 @@ internal sealed class ApiRoutes
     {
         var query = new ApiQuery(context.Request.Query);
         var (after, span, isWaiting) = (query.Number("after") ?? 0, query.Number("sinceMs"), query.Flag("wait"));
+        var (resource, wantsIncidents) = (query.Text("resource"), query.Flag("incidents"));
         var wanted = new EventFilter(
-            query.Text("node"), query.Text("resource"), query.Text("kind"), query.Text("transition"),
+            query.Text("node"), wantsIncidents ? null : resource, query.Text("kind"), query.Text("transition"),
             span is { } length ? DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds())
                 .AddMilliseconds(-length) : null);
         if (query.Error.Length > 0)
@@ -176,9 +177,14 @@ internal sealed class ApiRoutes
         }
 
         await WaitUntil(() => !isWaiting || _node.EventsAfter(after).Count > 0, context.RequestAborted);
-        await ApiServer.Write(
-            context, await wanted.Find(_node, after, context.RequestAborted),
-            ReplyJson.Default.EventsReply);
+        var reply = await wanted.Find(_node, after, context.RequestAborted);
+        if (wantsIncidents)
+        {
+            var incidents = IncidentView.Of(reply.Events, _node.View.Cib.Configuration, resource);
+            reply = reply with { Events = [], Incidents = incidents };
+        }
+
+        await ApiServer.Write(context, reply, ReplyJson.Default.EventsReply);
     }
 
     private Task CibBytes(HttpContext context) => ApiServer.Write(context, ReplyOf(context, _node.View),

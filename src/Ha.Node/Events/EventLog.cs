@@ -240,10 +240,12 @@ internal sealed class EventLog
         CibChange.StartEpoch or CibChange.ReportNode => [],
         CibChange.LeaveNode leave => [New("member", $"{leave.Node} left cleanly") with { Node = leave.Node, Code = EventCodes.NodeLeft }],
         CibChange.RequestFencing request =>
-            [New("fence", $"fencing of {request.Record.Target} requested{EventOrigin.ByLogin(committed)}: {request.Record.Reason}") with { Node = request.Record.Target }],
+            [New("fence", $"fencing of {request.Record.Target} requested{EventOrigin.ByLogin(committed)}: {request.Record.Reason}")
+                with { Node = request.Record.Target, Code = EventCodes.FencingRequested }],
         CibChange.RecordFencing { State: FencingState.Succeeded } done =>
             [New("fence", $"fencing of {fenced} succeeded using {done.Device}") with { Node = fenced, Code = EventCodes.NodeFenced }],
-        CibChange.RecordFencing done => [New("fence", $"fencing of {fenced} failed: {done.Error}") with { Node = fenced }],
+        CibChange.RecordFencing done =>
+            [New("fence", $"fencing of {fenced} failed: {done.Error}") with { Node = fenced, Code = EventCodes.FencingAttemptFailed }],
         CibChange.ConfirmOff confirm =>
             [New("fence", AlertChecks.TextOf(confirm with { Person = EventOrigin.AuthorOf(committed).Text }))
                 with { Node = confirm.Node, Code = EventCodes.NodeConfirmedOff }],
@@ -323,6 +325,13 @@ internal sealed class EventLog
             Node = result.Node,
             Resource = result.ResourceId,
             Transition = parts.Length > 3 ? parts[3] : "",
+            Code = HasFailed(result) ? EventCodes.OperationFailed : entry.Operation switch
+            {
+                OperationName.Start => EventCodes.ResourceStarted,
+                OperationName.Promote => EventCodes.ResourcePromoted,
+                OperationName.Stop => EventCodes.ResourceStopped,
+                _ => null,
+            },
         };
     }
 
@@ -336,6 +345,7 @@ internal sealed class EventLog
                 Node = operation.Node,
                 Resource = operation.ResourceId,
                 Transition = intent.TransitionId,
+                Code = operation.Entry.Operation == OperationName.Start ? EventCodes.ResourceStarting : null,
             }),
         CibChange.RecordResult result when IsFoundRunning(result) =>
             [New("op", $"{result.ResourceId} was found running on {result.Node}") with

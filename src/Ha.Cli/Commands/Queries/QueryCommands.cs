@@ -154,15 +154,23 @@ internal static class QueryCommands
         };
         var transition = new Option<string>("--transition") { Description = "Show only events of this scheduler transition, such as T12" };
         var cause = new Option<bool>("--cause") { Description = "Also show what caused each event, and the scheduler transition that it belongs to" };
-        var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause };
+        var incidents = new Option<bool>("--incidents") { Description = "Show each outage as a timeline, with the time that each step took" };
+        var command = new Command("events", "Show the cluster's event log") { follow, since, node, resource, kind, transition, cause, incidents };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
             var isFollowing = parsed.GetValue(follow);
+            var isFiltered = (parsed.GetValue(node) ?? parsed.GetValue(kind) ?? parsed.GetValue(transition)) != null;
+            if (parsed.GetValue(incidents) && (isFollowing || isFiltered))
+            {
+                return call.Fail(ExitCode.Usage, "A timeline needs all events of its period. Combine --incidents only with --since and --resource.");
+            }
+
             using var client = isFollowing ? call.ConnectForWait() : call.Connect();
             var filter = string.Concat(
                 QueryParameter("node", parsed.GetValue(node)), QueryParameter("resource", parsed.GetValue(resource)),
                 QueryParameter("kind", parsed.GetValue(kind)), QueryParameter("transition", parsed.GetValue(transition)),
+                QueryParameter("incidents", parsed.GetValue(incidents) ? "true" : null),
                 QueryParameter("sinceMs", Arguments.Duration(parsed.GetValue(since)) is { } span ? Number(span) : null));
             long last = 0;
             var wait = false;

@@ -1,6 +1,7 @@
 // What happened, newest first; what happened together stands together, and can be played again.
 
 import { fill, h, icon } from './dom.js';
+import { timelines } from './incidents.js';
 import { ask, follow } from './node.js';
 import { clock, count, day, ofEvent, span } from './words.js';
 import { Replay } from './replay.js';
@@ -21,6 +22,7 @@ const screen = h('div', { class: 'screen' },
   replay.element, stories);
 
 let events = [];
+let incidents = [];
 let trouble = '';
 let last = 0;
 let shown = mostShown;
@@ -59,6 +61,9 @@ async function read(isNew) {
     events = isNew ? arrived : [...events, ...arrived];
     trouble = reply.trouble ?? '';
     last = Math.max(last, reply.last);
+    if (isNew || arrived.some(item => item.code)) {
+      incidents = (await ask(`/v1/events?incidents=true&sinceMs=${period.value}`)).incidents ?? [];
+    }
     if (isNew || reply.events.length > 0) {
       show();
     }
@@ -107,6 +112,7 @@ function show() {
     trouble && h('p', { class: 'well warn' }, `Older events may be missing: ${trouble}`),
     all.length === 0 && h('p', { class: 'well' }, text ? `No event in this period matches "${text}".`
       : `No events in the ${period.selectedOptions[0].textContent}.`),
+    !text && timelines(incidents),
     all.slice(0, shown).map(story),
     all.length > shown && h('button', {
       class: 'link', type: 'button', onclick: () => { shown += mostShown; show(); },
@@ -120,7 +126,7 @@ const told = all => all.filter(item => item.kind !== 'plan' || !all.some(other =
 function withoutRetries(all) {
   const first = new Map();
   return all.flatMap(item => {
-    const isAttempt = item.kind === 'fence' && !item.code;
+    const isAttempt = item.kind === 'fence' && !['node-fenced', 'node-confirmed-off'].includes(item.code);
     if (isAttempt && first.has(item.text)) {
       const known = first.get(item.text);
       known.cause = `(${++known.times} times, last at ${clock(item.at)})`;

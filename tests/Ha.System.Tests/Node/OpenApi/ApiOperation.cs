@@ -54,6 +54,7 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
                 new("after", "integer", "Continue from the field last of an earlier reply"),
                 new("wait", "boolean", "Wait for a new event"),
                 new("sinceMs", "integer", "Only events of this many milliseconds before now"),
+                new("incidents", "boolean", "Return the timeline of each outage instead of the events"),
                 new("node", "string", "Only events of this node"),
                 new("resource", "string", "Only events of this resource"),
                 new("kind", "string", "Only events of this kind"),
