@@ -261,11 +261,8 @@ public static class PromotionChecks
         {
             var missing = record.SyncStandbys.Append(record.Primary).Distinct(StringComparer.Ordinal)
                 .Where(node => !voters.Exists(report => report.Node == node)).ToList();
-            var advice = missing.TrueForAll(cluster.Members.Contains)
-                ? $"The cluster needs the replication position of {string.Join(" or ", missing)}. A node reports it only if its database server runs, has its data, and is not in maintenance mode"
-                : $"Bring node {string.Join(" or ", missing)} back online";
             return new PromotionAnswer.No(
-                $"an acknowledged transaction may exist only on {Names(missing)}", $"{advice}. {orAccept}");
+                $"an acknowledged transaction may exist only on {Names(missing)}", $"{HowToGetPosition(cluster, missing)}. {orAccept}");
         }
 
         return Best(voters) is { } best && best.Position > own.Position
@@ -398,4 +395,19 @@ public static class PromotionChecks
     private static DataReport? Best(IEnumerable<DataReport> reports) => reports
         .OrderByDescending(report => report.Position).ThenBy(report => report.Node, StringComparer.Ordinal)
         .FirstOrDefault();
+
+    // A node that is online is the quickest way, and must not be called offline.
+    private static string HowToGetPosition(ClusterView cluster, List<string> missing)
+    {
+        var offline = string.Join(" or ", missing.Except(cluster.Members));
+        var online = string.Join(" or ", missing.Intersect(cluster.Members));
+        if (online.Length == 0)
+        {
+            return $"Bring node {offline} back online";
+        }
+
+        return $"The cluster needs the replication position of {online}. "
+            + "A node reports it only if its database server runs and has its data, so undrain it or end its maintenance mode"
+            + (offline.Length == 0 ? "" : $". Alternatively, start ha on {offline}");
+    }
 }

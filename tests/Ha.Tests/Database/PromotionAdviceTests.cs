@@ -27,6 +27,18 @@ public sealed class PromotionAdviceTests
     }
 
     [Theory]
+    [InlineData("n2", "^Bring node n3 or n1 back online")]
+    [InlineData("n1 n2", "^The cluster needs the replication position of n1\\..*undrain.*start ha on n3\\.")]
+    public void Only_a_node_that_is_offline_is_to_be_started(string members, string advice)
+    {
+        Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2,n3", out var record));
+        var cluster = new ClusterView("db", "n2", record, ["n1", "n2", "n3"], [.. members.Split(' ')]);
+        var own = DataReport.Parse("n2", "9 1:0/100 rest")!;
+        var answer = PromotionChecks.Decide(new PromotionView(cluster, own, new DatabasePolicy()));
+        Assert.Matches(advice, Assert.IsType<PromotionAnswer.No>(answer).Advice);
+    }
+
+    [Theory]
     [InlineData("0 3:0/900 partial-9", false, 0, "n2 has newer data")]
     [InlineData("0 3:0/900 partial-9", true, 40, "n2 has newer data")]
     [InlineData("9 4:0/900 own-@n2", true, 0, "ha db adopt db NODE")]
