@@ -399,7 +399,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         PeerLinks? LinksOf(EngineNode node) => _mesh!.LinksOf(node.Id) is not { } links ? null : links with
         {
             IsRelayed = relayed.Contains(node.Id),
-            IsSilent = state.Silences.Any(silence => silence.Node == node.Name && silence.SilentAfter is not null),
+            Silence = state.Silences.FirstOrDefault(silence => silence.Node == node.Name),
         };
         _linkProblems.Update(_list.Nodes.Select(node => (node.Name, LinksOf(node))), _list.Port, Now);
         var problems = _linkProblems.Current.AddRange(FlapRules.ProblemsOf(state)).AddRange(AddressProblems(state))

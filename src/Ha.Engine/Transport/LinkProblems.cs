@@ -13,9 +13,9 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
     /// <summary>True if the peer is in this node's view only through a third node.</summary>
     public bool IsRelayed { get; init; }
 
-    /// <summary>True if the peer has fallen silent. Its connections then time out one after the other, which shows
-    /// nothing about a port or a link.</summary>
-    public bool IsSilent { get; init; }
+    /// <summary>The connections of a silent or powered-off peer time out one after the other, which shows nothing about
+    /// a port or a link.</summary>
+    public PeerSilence? Silence { get; init; }
 
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
     public bool HasOtherKey { get; init; }
@@ -65,7 +65,7 @@ internal sealed class LinkProblems
             node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
         { Outbound: 0, HasUnlistedKey: true } =>
             [new PeerProblem(node, PeerProblemKind.KeyMismatch, UnlistedKey(node))],
-        { IsSilent: true } => [],
+        { Silence: { SilentAfter: not null } or { ReportedOffBy: not "" } } => [],
         { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between this node and {node}.")],

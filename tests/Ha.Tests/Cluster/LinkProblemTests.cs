@@ -22,11 +22,13 @@ public sealed class LinkProblemTests
         Assert.Empty(problems.Current);
     }
 
-    [Fact]
-    public void A_silent_peer_is_not_reported_as_a_closed_port()
+    [Theory]
+    [InlineData(7L, "")]
+    [InlineData(null, "power")]
+    public void A_silent_or_powered_off_peer_is_not_reported_as_a_closed_port(long? silentAfter, string offBy)
     {
         var problems = new LinkProblems();
-        var links = new PeerLinks(0, 1, []) { IsSilent = true };
+        var links = new PeerLinks(0, 1, []) { Silence = new("n2") { SilentAfter = silentAfter, ReportedOffBy = offBy } };
         problems.Update([("n2", links)], 5490, TimeSpan.Zero);
         problems.Update([("n2", links)], 5490, TimeSpan.FromMinutes(1));
         Assert.Empty(problems.Current);
