@@ -37,6 +37,7 @@ public sealed class ReleasedScriptTests : IDisposable
     [InlineData("2ef3fd3", Engine.Corosync)]
     [InlineData("adef640", Engine.Embedded)]
     [InlineData("eee7e06", Engine.Embedded)]
+    [InlineData("33feb6f", Engine.Embedded)]
     public void A_script_for_a_release_keeps_working(string release, Engine engine)
     {
         var example = File.ReadAllText($"{Repository.Root}/deploy/lab/web.conf");
@@ -70,15 +71,15 @@ public sealed class ReleasedScriptTests : IDisposable
     private IEnumerable<string> Replay(Lab lab, string release, string line, string recorded)
     {
         var (facts, output) = Run(lab, line);
-        var (note, isLatest) = (line.Split("  # ").ElementAtOrDefault(1) ?? "", release == ReleasedBuild.BeforeNodeKeys);
+        var (note, isEarly) = (line.Split("  # ").ElementAtOrDefault(1) ?? "", release is "2ef3fd3" or "adef640");
         var expected = recorded.Trim().Split(' ');
         var effects = expected.Where(fact => fact.StartsWith('@'));
         var warning = note.Split("differs: ").ElementAtOrDefault(1);
-        if (note == "repaired" && isLatest)
+        if (note == "repaired" && release == "eee7e06")
         {
             expected = ["exit=0", .. effects];
         }
-        else if (warning is not null && !isLatest)
+        else if (warning is not null && isEarly)
         {
             expected = [.. effects];
         }
@@ -88,7 +89,7 @@ public sealed class ReleasedScriptTests : IDisposable
             yield return $"{line}: lacks {string.Join(' ', missing)}, and has {string.Join(' ', facts.Except(expected))}\n{output}";
         }
 
-        if (warning is not null && isLatest && !output.Contains(warning, StringComparison.Ordinal))
+        if (warning is not null && !isEarly && !output.Contains(warning, StringComparison.Ordinal))
         {
             yield return $"{line}: does not warn\n{output}";
         }
