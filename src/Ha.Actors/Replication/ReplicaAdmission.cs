@@ -27,7 +27,7 @@ public sealed partial class ReplicaActor
 
     // By node ID: the last daemon that was admitted, the last one that was kept out unless another was admitted since,
     // and the last sign of life of a member.
-    private readonly Dictionary<uint, (LinkMember Process, string Daemon)> _admitted = [];
+    private readonly Dictionary<uint, (LinkMember Process, string Daemon, string View)> _admitted = [];
     private readonly Dictionary<uint, (LinkMember Process, string Daemon)> _refused = [];
     private readonly Dictionary<uint, LastHeard> _lastHeard = [];
     private ValueMap<DuplicateHost> _duplicates = ValueMap<DuplicateHost>.Empty;
@@ -117,7 +117,7 @@ public sealed partial class ReplicaActor
         var admission = applicant is null ? Admission.Admitted : Decide(state, id, applicant, status);
         if (admission == Admission.Admitted)
         {
-            _admitted[id] = (sender, applicant?.Daemon ?? "");
+            _admitted[id] = (sender, applicant?.Daemon ?? "", status.View);
             if (_refused.Remove(id))
             {
                 Publish([]);
@@ -172,9 +172,12 @@ public sealed partial class ReplicaActor
     }
 
     // Only a daemon whose node report is committed counts. Any other may itself be the copy.
+    // An echo does not name its daemon, and after a reboot the next one can have the same process ID. So the daemon
+    // must have sent its status in the current view.
     private void NoteSignOfLife(ReplicaState state, LinkMember sender, ClusterMessage.Echo echo)
     {
         if (_admitted.TryGetValue(sender.NodeId, out var known) && known.Process == sender
+            && known.View == state.Phase.CurrentView?.Key
             && echo.Number is >= 0 and < MaxEchoMs && IsMemberAs(state, state.NameOf(sender.NodeId), known.Daemon))
         {
             _lastHeard[sender.NodeId] = LastHeard.After(
