@@ -60,18 +60,15 @@ internal sealed class IncidentTimeline(string service)
             let code = one.Item.Step == TimedEvent.Detection ? EventCodes.NodeLost : item.Code
             group one by (code, item.Node, item.Resource, one.Item.IsFiring ? one.Index : 0) into same
             let shown = same.First().Item.Step == TimedEvent.Start ? same.Last() : same.First()
-            let count = same.Key.code is EventCodes.NodeSilent or EventCodes.NodeLost ? 1 : same.Count()
+            let count = same.Key.code is EventCodes.NodeLost ? 1 : same.Count()
             orderby shown.Index
-            select new Step(shown.Item.Step!, shown.Item.At, TextOf(shown.Item.Event), count)).ToList();
+            select new Step(shown.Item.Step!, shown.Item.At, shown.Item.Event.Text, count)).ToList();
         var end = End();
         steps.AddRange(end is null ? [] : [end]);
         var replies = steps.Zip(steps.Prepend(steps[0]), (step, before) => new IncidentStepReply(
             step.Name, ReplyTime.Of(step.At), Math.Max(0, (step.At - before.At).TotalSeconds), step.Text, step.Count));
         return new IncidentReply(service, (end?.At - steps[0].At)?.TotalSeconds, [.. replies]);
     }
-
-    private static string TextOf(EventReply item) =>
-        item.Code == EventCodes.NodeSilent ? $"{item.Node} stopped sending heartbeats" : item.Text;
 
     private Step? End()
     {

@@ -54,10 +54,8 @@ internal static class IncidentView
             return;
         }
 
-        // A silence can end without a loss, and then no event says that the node has joined.
-        var isNew = losses.GetValueOrDefault(node) is not [.., var last]
-            || (last.Event.Code == EventCodes.NodeSilent && one.At - last.At > IncidentTimeline.QuietTime);
-        (isNew ? losses[node] = [] : losses[node]).Add(one);
+        losses.TryAdd(node, []);
+        losses[node].Add(one);
         foreach (var incident in open.Where(incident => incident.IsDownAt(one.At)))
         {
             incident.Add(one);
@@ -67,9 +65,7 @@ internal static class IncidentView
     // A start without a failure is a failover only if a node has just been lost.
     private static IncidentTimeline? Begin(string service, TimedEvent one, Dictionary<string, List<TimedEvent>> losses)
     {
-        var before = losses.Values
-            .Where(loss => loss[^1] is { Event.Code: not EventCodes.NodeSilent } last
-                && one.At - last.At <= IncidentTimeline.QuietTime)
+        var before = losses.Values.Where(loss => one.At - loss[^1].At <= IncidentTimeline.QuietTime)
             .SelectMany(loss => loss).OrderBy(earlier => earlier.At).ToList();
         var isFailure = one.Event.Code == EventCodes.OperationFailed;
         if (!isFailure && !one.IsFiring && (before.Count == 0 || one.Step != TimedEvent.Start))
@@ -112,7 +108,7 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
 
     public string? Step => Event.Code switch
     {
-        EventCodes.NodeSilent or EventCodes.OperationFailed => "failure",
+        EventCodes.OperationFailed => "failure",
         EventCodes.NodeLost or EventCodes.NodeUnreachable or EventCodes.NodeRebooted => Detection,
         EventCodes.FencingRequested or EventCodes.FencingAttemptFailed => Fencing,
         EventCodes.NodeFenced or EventCodes.NodeConfirmedOff => Fencing,
@@ -121,8 +117,7 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
         var code => code is not null && Incidents.IsServiceOutage(code) ? Alert : null,
     };
 
-    public bool IsOfNode =>
-        Step is Detection or Fencing || Event.Code is EventCodes.NodeSilent or EventCodes.NodeJoined;
+    public bool IsOfNode => Step is Detection or Fencing || Event.Code is EventCodes.NodeJoined;
 
     public bool IsFiring => Step == Alert && !Event.Text.StartsWith(ConditionChange.Resolved, StringComparison.Ordinal);
 }

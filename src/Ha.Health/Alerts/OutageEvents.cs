@@ -50,8 +50,7 @@ internal static class OutageEvents
         },
         LocalEvent.OperationEnded { Result: var result } => OfResult(result),
         LocalEvent.PeerProblemChanged { IsOver: false, Problem: var problem } =>
-            OfNode(problem.Node, CodeOf(problem.Kind), problem.Text)
-                with { Code = problem.Kind == PeerProblemKind.NoHeartbeat ? EventCodes.NodeSilent : null },
+            OfNode(problem.Node, CodeOf(problem.Kind), problem.Text),
         LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
             problem.Node, $"{CodeOf(problem.Kind)}-resolved",
             $"{view.Self} no longer detects the problem '{CodeOf(problem.Kind)}' for {problem.Node}{(problem.Address.Length > 0 ? $" (address {problem.Address})" : "")}"),

@@ -11,9 +11,6 @@ internal static class EventCodes
     public const string NodeConfirmedOff = "node-confirmed-off";
     public const string ClusterRestarted = "cluster-restarted";
 
-    /// <summary>A node has missed heartbeats, but does not count as failed yet.</summary>
-    public const string NodeSilent = "node-silent";
-
     /// <summary>A node without quorum has lost another one, which may well be a member.</summary>
     public const string NodeUnreachable = "node-unreachable";
 
