@@ -49,7 +49,6 @@ public sealed class PinnedSeedTests
     [InlineData(81010866)]
     [InlineData(10769)]
     [InlineData(11705)]
-    [InlineData(11705)]
     [InlineData(39798)]
     [InlineData(83208)]
     public void What_was_found_once_is_gone(int seed)
