@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ha.Api;
 using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.Model;
 
@@ -28,13 +29,3 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
             named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
             parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
 }
-
-/// <summary>A change captured from a command line by <see cref="ChangeInterceptor"/>.</summary>
-/// <param name="Check">Returns an error if the command names a resource or node that is not in the CIB; otherwise
-/// null.</param>
-/// <param name="Make">Builds the change, given the current time in Unix seconds.</param>
-/// <param name="Allowed">The resources that may stop or move; null allows all.</param>
-/// <param name="IsDryRun">True if --dry-run was given.</param>
-/// <param name="IsConfirmed">True if --yes was given.</param>
-internal sealed record RequestedChange(
-    Func<Cib, string?> Check, Func<long, CibChange> Make, HashSet<string>? Allowed, bool IsDryRun, bool IsConfirmed);

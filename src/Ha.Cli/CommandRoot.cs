@@ -7,9 +7,6 @@ namespace Ha.Cli;
 /// <summary>The root of the command tree: the options that every command accepts, and the built-in agents.</summary>
 internal sealed class CommandRoot : RootCommand
 {
-    /// <summary>The default path of the daemon's API socket.</summary>
-    public const string DefaultSocket = NodeClient.DefaultSocket;
-
     private static readonly Option<bool> s_json = new("--json")
     {
         Description = "Print the result as one JSON object",
@@ -40,7 +37,7 @@ internal sealed class CommandRoot : RootCommand
     private static readonly Option<string> s_socket = new("--socket")
     {
         Description = "Connect to the ha daemon on this socket",
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable("HA_SOCKET") ?? DefaultSocket,
+        DefaultValueFactory = _ => Environment.GetEnvironmentVariable("HA_SOCKET") ?? NodeClient.DefaultSocket,
         Recursive = true,
         Hidden = true,
     };
@@ -70,7 +67,7 @@ internal sealed class CommandRoot : RootCommand
         var json = parsed.GetValue(s_json);
         return new Invocation
         {
-            Socket = parsed.GetValue(s_socket) ?? DefaultSocket,
+            Socket = parsed.GetValue(s_socket) ?? NodeClient.DefaultSocket,
             IsSocketGiven = Environment.GetEnvironmentVariable("HA_SOCKET") is { Length: > 0 }
                 || parsed.GetResult(s_socket) is { Implicit: false },
             Root = (CommandRoot)parsed.RootCommandResult.Command,

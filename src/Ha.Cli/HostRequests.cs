@@ -23,8 +23,4 @@ internal static class HostRequests
 
     /// <summary>True if no daemon is running, or it is too old for the request. Nothing was carried out then.</summary>
     public static bool IsUnavailable(ErrorReply error) => error.Code is ExitCode.Unreachable or ExitCode.NoSuchObject;
-
-    /// <summary>Returns the problems of all nodes that did not carry out a request; empty if there are none.</summary>
-    public static string Problems(IEnumerable<HostAnswer> answers) =>
-        string.Join(' ', answers.Where(answer => answer.State != HostAnswer.Ok).Select(answer => answer.Problem()));
 }

@@ -25,7 +25,7 @@ internal static class NameCompletion
 
     private static StatusReply? Status()
     {
-        var socket = Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket;
+        var socket = Environment.GetEnvironmentVariable("HA_SOCKET") ?? NodeClient.DefaultSocket;
         using var client = new NodeClient(socket, s_timeout);
         return client.Get("v1/status", ReplyJson.Default.StatusReply, CancellationToken.None).GetAwaiter().GetResult().Value;
     }

@@ -1,4 +1,4 @@
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.Node;
 using Ha.Node.Commands;
 using Ha.Node.Events;

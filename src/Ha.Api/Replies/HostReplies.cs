@@ -74,6 +74,10 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
     /// <summary>The node's member list has another key for the sender.</summary>
     public const string KeyRefused = "key-refused";
 
+    /// <summary>Returns the problems of all nodes that did not carry out a request; empty if there are none.</summary>
+    public static string Problems(IEnumerable<HostAnswer> answers) =>
+        string.Join(' ', answers.Where(answer => answer.State != Ok).Select(answer => answer.Problem()));
+
     /// <summary>The node keeps a value of the secret that was set on that node only.</summary>
     public const string KeptLocal = "kept-local";
 

@@ -25,4 +25,10 @@ internal static class CheckView
             ],
         };
     }
+
+    /// <summary>Returns a diagnostic as "severity code file:line:column: message; fix".</summary>
+    public static string Line(Diagnostic diagnostic) => WithCode(diagnostic, diagnostic.ToString());
+
+    public static string WithCode(Diagnostic diagnostic, string text) =>
+        text.Insert(text.IndexOf(' ', StringComparison.Ordinal), $" {diagnostic.Code}");
 }

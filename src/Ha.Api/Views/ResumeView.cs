@@ -1,3 +1,4 @@
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
@@ -58,4 +59,38 @@ internal static class ResumeView
             ? $"{named} would stay unmanaged, because its {relation} {owner} is in maintenance mode. Run 'ha resume {owner}'"
             : $"{named} would stay unmanaged, because {owner} has the meta attribute {pair.Name} = {pair.Value}, which was set at runtime and which 'ha resume' does not remove. "
                     + $"To remove it, run '/run/ha/tools/crm_resource --resource {owner} --meta --delete-parameter {pair.Name}'. Then repeat 'ha resume {named}'";
+
+    /// <summary>Returns why a resumed resource or node stays in maintenance mode, or null.</summary>
+    public static string? StillPaused(Cib cib, CibChange change)
+    {
+        var name = change switch
+        {
+            CibChange.SetMeta { Name: "maintenance", Value: null } set => set.ResourceId,
+            CibChange.SetAttribute { Name: "maintenance", Value: null } set => set.Node,
+            _ => null,
+        };
+        if (name is null)
+        {
+            return null;
+        }
+
+        if (HealthRules.IsInMaintenance(cib))
+        {
+            return $"{name} stays in maintenance mode, because the whole cluster is in maintenance mode. To end that, run 'ha resume'.";
+        }
+
+        var holder = change is not CibChange.SetMeta ? null : CibChanges.Apply(cib, change).Cib.Configuration.Resources
+            .SelectMany(ResourceTree.Of).FirstOrDefault(one => ResourceTree.Of(one).Any(part => part.Id == name)
+                && BooleanText.IsTrue(one.Meta.EffectiveValue("maintenance")));
+        return holder is null ? null
+            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it. To end maintenance mode, remove that setting and run 'ha apply'."
+            : $"{name} stays in maintenance mode, because it is part of {holder.Id}, which is in maintenance mode. To end that, run 'ha resume {holder.Id}'.";
+    }
+
+    /// <summary>Returns the nodes that the change would get fenced only because their daemon is stopped.</summary>
+    public static List<string> WithoutDaemon(Cib cib, CibChange change, long now) =>
+        PreviewView.FencedOnResume(
+                cib, change, now,
+                includesFiles: cib.Status.Nodes.Any(node => node is { IsMember: true, IsProcessUp: not true }))
+            .FindAll(node => cib.Status.Find(node) is { IsMember: true, IsProcessUp: not true });
 }

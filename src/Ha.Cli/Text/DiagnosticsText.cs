@@ -29,7 +29,7 @@ internal static class DiagnosticsText
         {
             var source = Path.Combine(directory, item.At.File);
             call.Error.WriteLine(RegularFile.Read(source, HoconDocument.MaxBytes, out var file).Length == 0
-                ? WithCode(item, item.Render(BomText.Of(file!.Bytes))) : Line(item));
+                ? CheckView.WithCode(item, item.Render(BomText.Of(file!.Bytes))) : CheckView.Line(item));
         }
 
         if (diagnostics.Count > 0)
@@ -44,10 +44,4 @@ internal static class DiagnosticsText
                 $"{path}: {reply.Errors} error{(reply.Errors == 1 ? "" : "s")}, {reply.Warnings} warning{(reply.Warnings == 1 ? "" : "s")}.{(reply.Errors == 0 && next.Length > 0 ? $" {next}" : "")}"));
         }
     }
-
-    /// <summary>Returns a diagnostic as "severity code file:line:column: message; fix".</summary>
-    public static string Line(Diagnostic diagnostic) => WithCode(diagnostic, diagnostic.ToString());
-
-    private static string WithCode(Diagnostic diagnostic, string text) =>
-        text.Insert(text.IndexOf(' ', StringComparison.Ordinal), $" {diagnostic.Code}");
 }

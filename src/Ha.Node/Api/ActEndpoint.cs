@@ -1,9 +1,7 @@
-using System.Globalization;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli;
-using Ha.Cli.Commands.Changes;
+using Ha.Api.Views;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands;
@@ -23,7 +21,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
     private async Task Run(HttpContext context, byte[] body)
     {
         var words = ParseArguments(body);
-        if (words is null || !ChangeInterceptor.CanIntercept(words))
+        if (words is null || !DaemonCommands.IsChange(words))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData,
@@ -33,14 +31,10 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
             return;
         }
 
-        using var output = new StringWriter(CultureInfo.InvariantCulture);
-        using var error = new StringWriter(CultureInfo.InvariantCulture);
-        var caught = new ChangeInterceptor { Output = output, Error = error, Cib = node.View.Cib };
-        var code = await CommandTree.RunInProcess(words, caught);
-        if (caught.Captured is not { } wanted)
+        var (wanted, code, error) = await DaemonCommands.ChangeOf(words, node.View.Cib);
+        if (wanted is null)
         {
-            var message = error.ToString() + output;
-            await Refuse(context, code, message.Replace("ha: ", "", StringComparison.Ordinal).Trim());
+            await Refuse(context, code, error);
             return;
         }
 
@@ -71,7 +65,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                 dryRun.Plan with
                 {
                     Disturbed = dryRun.Disturbed,
-                    Doubt = dryRun.WhyUnreachable ?? DisruptionPrompt.StillPaused(cib, change)?.TrimEnd('.'),
+                    Doubt = dryRun.WhyUnreachable ?? ResumeView.StillPaused(cib, change)?.TrimEnd('.'),
                 },
                 ReplyJson.Default.PlanReply),
             GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
@@ -80,7 +74,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
                     + $"To accept that side effect, repeat the ha command with '--allow {string.Join(' ', disturbed)}' or '--yes', on the command line or through the API."),
             GuardVerdict.Unreachable unreachable => Refuse(
                 context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To proceed anyway, repeat the ha command with '--yes', on the command line or through the API."),
-            _ when !wanted.IsConfirmed && DisruptionPrompt.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
+            _ when !wanted.IsConfirmed && ResumeView.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
                 context, ExitCode.Refused,
                 $"This command would cause {name} to be fenced, because ha is not running there. Start ha on {name} first. "
                     + "To accept the fencing instead, repeat the ha command with '--yes', on the command line or through the API."),

@@ -1,6 +1,6 @@
 using System.Text;
 using Ha.Api.Replies;
-using Ha.Cli.Commands.Changes;
+using Ha.Api.Views;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;

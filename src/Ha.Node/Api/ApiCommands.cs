@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Ha.Api;
-using Ha.Cli;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands;
 using Microsoft.AspNetCore.Http;
@@ -20,21 +19,17 @@ internal static class ApiCommands
     private static async Task Run(HttpContext context, byte[] body, AccessRole role, Cib cib)
     {
         if (Encoding.UTF8.GetString(body).Split('\0') is not [var color, .. var words]
-            || !InProcessInvocation.CanRunInProcess(words))
+            || !DaemonCommands.IsQuery(words))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData, "This command cannot run inside the ha daemon. Run it with 'ha' on the command line instead of through the API.");
             return;
         }
 
-        using var output = new StringWriter(CultureInfo.InvariantCulture);
-        using var error = new StringWriter(CultureInfo.InvariantCulture);
         string[] line = words[0].StartsWith('[') ? words : [.. words, "--socket", ApiServer.SocketOf(context)];
-        var code = await CommandTree.RunInProcess(line, new InProcessInvocation(color == "color")
-        {
-            Output = output, Error = error, MayReadLogs = role >= ApiLogs.NeededRole, Cib = cib,
-        });
-        await Send(context, code, output.ToString(), error.ToString());
+        var (code, output, error) =
+            await DaemonCommands.RunQuery(line, cib, color == "color", role >= ApiLogs.NeededRole);
+        await Send(context, code, output, error);
     }
 
     /// <summary>Writes the response: a line with the exit code and the length of stdout in bytes, then stdout, then

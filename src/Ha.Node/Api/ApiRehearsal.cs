@@ -4,8 +4,7 @@ using System.Globalization;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli;
-using Ha.Cli.Commands.Simulation;
+using Ha.Node.Commands;
 using Ha.Node.Events;
 using Ha.Node.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -97,7 +96,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
     private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs, string socket)
     {
         var start = BackgroundProcess.Of(["rehearse", file, "--json", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
-        start.Environment[RehearseCommand.ExitOnEofVariable] = "1";
+        start.Environment[DaemonCommands.ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         HistoryProcess.ResetOomScore(process.Id);
         using var limit = new CancellationTokenSource(s_timeout);

@@ -1,7 +1,6 @@
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
-using Ha.Cli.Text;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux;
 using Microsoft.AspNetCore.Builder;
@@ -114,7 +113,7 @@ internal sealed class ApiServer : IAsyncDisposable
     /// <summary>Returns the path of the socket on which the request arrived.</summary>
     internal static string SocketOf(HttpContext context) =>
         context.Features.Get<IConnectionItemsFeature>()?.Items[SocketAuthorizer.SocketItem] as string
-            ?? CommandRoot.DefaultSocket;
+            ?? NodeClient.DefaultSocket;
 
     /// <summary>Returns the caller's role under the given configuration.</summary>
     internal static AccessRole RoleOf(HttpContext context, Configuration configuration) =>

@@ -1,7 +1,7 @@
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Api;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;

@@ -3,7 +3,6 @@ using System.Net;
 using Ha.Actors.Membership;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli;
 using Ha.Engine;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -102,7 +101,7 @@ internal static class AddressCommand
             Words = [.. node.Addresses.Select(address => address.ToString())],
         };
         var answers = await session.Ask(check);
-        if (HostRequests.Problems(answers) is { Length: > 0 } problem)
+        if (HostAnswer.Problems(answers) is { Length: > 0 } problem)
         {
             return $"{problem} Add the new address to a network interface of {node.Name} first, and repeat the command. Keep the old address until the change is complete. "
                 + $"If the host cannot have both addresses at once, take these steps on {node.Name} instead: run 'systemctl stop ha', change the host's address, run this command, and run 'systemctl start ha'.";

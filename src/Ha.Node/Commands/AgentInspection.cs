@@ -1,4 +1,4 @@
-using Ha.Cli;
+using Ha.Api;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;

@@ -158,7 +158,7 @@ internal static class LeaveCommand
         call.Note("Stopping ha on this host.");
         var (answers, error) = await HostRequests.Send(
             call, new HostRequest(HostRequestKind.Stop) { Nodes = [settings.Name] }, cancel);
-        return (error?.Text ?? HostRequests.Problems(answers!)) is not { Length: > 0 } problem ? null
+        return (error?.Text ?? HostAnswer.Problems(answers!)) is not { Length: > 0 } problem ? null
             : Failure($"This host ({settings.Name}) has not left the cluster, because the request to stop its ha daemon failed. {problem} Run 'systemctl stop ha', then repeat the command.");
     }
 

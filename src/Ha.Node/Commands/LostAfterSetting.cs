@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Api;
-using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosting;

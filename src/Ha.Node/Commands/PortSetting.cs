@@ -1,6 +1,5 @@
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli;
 using Ha.Health.Facts;
 using Ha.Node.Hosts;
 
@@ -66,9 +65,9 @@ internal static class PortSetting
 
     private static async Task<string> WhyUnusable(MemberSession session, int port)
     {
-        var problems = HostRequests.Problems(await Step(session, PortChange.Listen, port));
-        problems = problems.Length > 0 ? problems : HostRequests.Problems(await Step(session, PortChange.Reach, port));
-        var unreleased = HostRequests.Problems(await Step(session, PortChange.Release, port));
+        var problems = HostAnswer.Problems(await Step(session, PortChange.Listen, port));
+        problems = problems.Length > 0 ? problems : HostAnswer.Problems(await Step(session, PortChange.Reach, port));
+        var unreleased = HostAnswer.Problems(await Step(session, PortChange.Release, port));
         return problems.Length > 0 ? problems : unreleased;
     }
 
@@ -77,7 +76,7 @@ internal static class PortSetting
         var revision = session.Members.Revision;
 
         // A node that got the new list from a peer first no longer answers on the old port, which is no failure.
-        var unwritten = HostRequests.Problems(
+        var unwritten = HostAnswer.Problems(
             (await Step(session, PortChange.Switch, port)).Where(answer => answer.State == HostAnswer.Failed));
         var problems = unwritten.Length > 0 ? unwritten : await AwaitAnswers(session);
         if (problems.Length == 0 && await session.WaitUntil(
@@ -99,7 +98,7 @@ internal static class PortSetting
         for (var pings = 1; ; pings++)
         {
             await timer.WaitForNextTickAsync(session.Cancel);
-            var problems = HostRequests.Problems(await session.Ask(ping));
+            var problems = HostAnswer.Problems(await session.Ask(ping));
             if (problems.Length == 0 || pings == MaxPings)
             {
                 return problems;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Engine;

@@ -1,5 +1,5 @@
 using System.Net;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.Hocon;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Model;

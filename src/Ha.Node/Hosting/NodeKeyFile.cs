@@ -1,5 +1,5 @@
 using System.Text;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Engine.Transport;
 using Ha.Hocon;
 using Ha.Node.Settings;

@@ -1,4 +1,4 @@
-using Ha.Cli;
+using Ha.Api;
 using Ha.Node.Settings;
 using Ha.Resources.Linux;
 

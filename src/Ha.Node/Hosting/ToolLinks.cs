@@ -1,4 +1,4 @@
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 
 namespace Ha.Node.Hosting;
 

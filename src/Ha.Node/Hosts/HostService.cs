@@ -8,7 +8,6 @@ using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
-using Ha.Cli;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Checks;
@@ -101,7 +100,7 @@ internal sealed class HostService : IDisposable
         foreach (var kind in Shutdown.HasBegun ? [] : kinds)
         {
             var answers = await Ask(stop.Nodes, new HostRequest(kind) { Nodes = stop.Together }, _ended.Token);
-            if (HostRequests.Problems(answers) is { Length: > 0 } problems)
+            if (HostAnswer.Problems(answers) is { Length: > 0 } problems)
             {
                 return $"{_settings.Name} could not stop ha on {string.Join(", ", stop.Nodes)}. {problems} "
                     + $"To finish, run '{(stop.IsDissolving ? "ha cluster leave" : "systemctl stop ha")}' there. To run the resources again, cancel the procedure.";

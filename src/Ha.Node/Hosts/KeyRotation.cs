@@ -1,5 +1,5 @@
+using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli;
 using Ha.Engine.Transport;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
@@ -54,7 +54,7 @@ internal sealed class KeyRotation(NodeSettings settings, Func<string> reload)
             foreach (var (step, key) in isDryRun ? steps[..1] : steps)
             {
                 var answers = await askAll(new HostRequest(HostRequestKind.KeyStep) { Name = step, Value = key });
-                if (HostRequests.Problems(answers) is { Length: > 0 } problems)
+                if (HostAnswer.Problems(answers) is { Length: > 0 } problems)
                 {
                     return new HostAnswer(settings.Name, HostAnswer.Failed, step == Check
                         ? $"{problems} The key rotation was not started, because every node must be able to take part."

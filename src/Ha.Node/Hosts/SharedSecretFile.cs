@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.Hosts;

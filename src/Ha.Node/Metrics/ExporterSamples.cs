@@ -1,5 +1,5 @@
 using Ha.Actors.Replication;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 

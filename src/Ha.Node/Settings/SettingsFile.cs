@@ -1,5 +1,4 @@
 using Ha.Api;
-using Ha.Cli;
 using Ha.Resources.Linux;
 
 namespace Ha.Node.Settings;

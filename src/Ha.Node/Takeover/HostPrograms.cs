@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Node.Commands;
 using Ha.Resources.Linux.Processes;
 

@@ -1,11 +1,10 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
 using Ha.Api;
+using Ha.Api.CrmTools;
 using Ha.Api.Replies;
 using Ha.Cli;
-using Ha.Cli.Commands.Changes;
 using Ha.Cli.Commands.Config;
-using Ha.Cli.CrmTools;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Apply;
@@ -76,7 +75,7 @@ internal sealed class OwnManager(
     {
         var (file, nodeFile) = (ClusterFileInput.DefaultPath, NodeFile.DefaultPath);
         string[] directories =
-            [settings.StateDirectory, Path.GetDirectoryName(CommandRoot.DefaultSocket)!, settings.OperationDirectory];
+            [settings.StateDirectory, Path.GetDirectoryName(NodeClient.DefaultSocket)!, settings.OperationDirectory];
         HostPrograms.MoveAside(directories.Where(Directory.Exists).SelectMany(Directory.GetFileSystemEntries)
             .Where(path => !s_keptFiles.Any(kept => Path.GetFileName(path).StartsWith(kept, StringComparison.Ordinal)))
             .Append(Path.Combine(Path.GetDirectoryName(file)!, "conf.d")));
@@ -181,7 +180,7 @@ internal sealed class OwnManager(
     private async Task<Cib> ReadWhenIdle()
     {
         using var client = new NodeClient(settings.Socket, ApiLimits.MaxLongPoll + host.Limit);
-        var (idle, error) = await ChangeRun.WaitUntilIdle(client, _index, host.Limit, host.Cancel);
+        var (idle, error) = await IdleWait.Run(client, _index, host.Limit, host.Cancel);
         host.Cancel.ThrowIfCancellationRequested();
         return idle ?? throw new IOException($"HaCluster did not become idle. {error?.Text}");
     }

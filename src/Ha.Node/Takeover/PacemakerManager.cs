@@ -1,5 +1,5 @@
 using System.Xml.Linq;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
 using Ha.Policy.Scheduling.CrmMon;

@@ -1,7 +1,7 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
 using Ha.Api;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;

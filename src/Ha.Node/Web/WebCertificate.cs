@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Node.Settings;
 using Ha.Resources.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Https;

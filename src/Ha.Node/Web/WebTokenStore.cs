@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Ha.Cli;
+using Ha.Api;
 using Ha.Node.Api;
 
 namespace Ha.Node.Web;

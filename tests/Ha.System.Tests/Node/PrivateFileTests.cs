@@ -1,4 +1,4 @@
-using Ha.Cli;
+using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
 

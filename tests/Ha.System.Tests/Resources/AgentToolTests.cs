@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Resources;

@@ -1,4 +1,4 @@
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Resources;

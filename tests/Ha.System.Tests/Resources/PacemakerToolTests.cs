@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Xml.Linq;
 using System.Xml.XPath;
-using Ha.Cli.CrmTools;
+using Ha.Api.CrmTools;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -5,7 +5,6 @@ using Ha.Api;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
-using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.Health.Facts;
 using Ha.Health.Records;

@@ -1,6 +1,5 @@
 using Ha.Api;
 using Ha.Api.Views;
-using Ha.Cli.Commands.Changes;
 using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
@@ -167,7 +166,7 @@ public sealed class RenameTests
     public void Resuming_a_member_of_a_paused_group_causes_a_warning(string id, string? warning)
     {
         _world.Apply(new CibChange.SetMeta("shop", "maintenance", "true", ""));
-        Assert.Equal(warning, DisruptionPrompt.StillPaused(_world.Cib, new CibChange.SetMeta(id, "maintenance", null, "")));
+        Assert.Equal(warning, ResumeView.StillPaused(_world.Cib, new CibChange.SetMeta(id, "maintenance", null, "")));
     }
 
     private string Do(params string[] commands) => string.Join('\n', commands.Select(one => _world.Do(one, "")));

@@ -55,6 +55,12 @@ public sealed partial class TidyTests
     }
 
     [Fact]
+    public void The_daemon_does_not_import_the_command_line() => Assert.DoesNotContain(
+        SourceTree.Files("src/Ha.Node", "*.cs"),
+        path => !path.Split('/').Any(part => part is "Commands" or "Takeover" or "Program.cs")
+            && File.ReadAllText(path).Contains("Ha.Cli", StringComparison.Ordinal));
+
+    [Fact]
     public void Files_and_lines_keep_their_length()
     {
         var broken = new List<string>();

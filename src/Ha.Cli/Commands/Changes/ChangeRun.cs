@@ -201,7 +201,7 @@ internal static class ChangeRun
         }
 
         using var client = call.ConnectForWait();
-        var (idle, error) = wait is { } limit ? await WaitUntilIdle(client, reply.Index, limit, cancel) : (null, null);
+        var (idle, error) = wait is { } limit ? await IdleWait.Run(client, reply.Index, limit, cancel) : (null, null);
         reply = reply with { Settled = wait is null ? null : error is null };
         if (idle is not null && failuresIn(idle) is [var first, ..] failures)
         {
@@ -249,41 +249,5 @@ internal static class ChangeRun
     {
         var origin = NameLookup.AllResources(cib.Configuration).FirstOrDefault(resource => resource.Id == id)?.Origin;
         return origin is { File.Length: > 0 } ? $"{id} (defined at {origin})" : id;
-    }
-
-    // Returns the CIB once the cluster is idle, or an error such as a timeout.
-    public static async Task<(Cib? Idle, ErrorReply? Error)> WaitUntilIdle(
-        NodeClient client, long index, TimeSpan wait, CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(wait);
-        var path = $"v1/settled?index={index.ToString(CultureInfo.InvariantCulture)}";
-        while (!limit.IsCancellationRequested)
-        {
-            try
-            {
-                var answer = await client.Get(path, ReplyJson.Default.CibReply, limit.Token);
-                if (answer.Value is not null)
-                {
-                    return (CibCodec.TryDecode(answer.Value.Cib, out Cib? idle, out _) ? idle : null, null);
-                }
-
-                if (answer.Error!.Code != ExitCode.TimedOut)
-                {
-                    return (null, answer.Error);
-                }
-            }
-            catch (OperationCanceledException)
-            {
-                break;
-            }
-        }
-
-        var after = cancel.IsCancellationRequested ? "" : $" after {wait.TotalSeconds:0.###} s";
-        return (null, new ErrorReply
-        {
-            Code = ExitCode.TimedOut,
-            Text = $"The change is still in progress{after}, and the cluster continues with it. Run 'ha status' or 'ha events -f' to follow it.",
-        });
     }
 }

@@ -17,14 +17,14 @@ internal static class DisruptionPrompt
     public static async Task<string?> Refusal(
         Invocation call, NodeClient client, Cib cib, CibChange change, long now, CancellationToken cancel)
     {
-        if (StillPaused(cib, change) is { } note)
+        if (ResumeView.StillPaused(cib, change) is { } note)
         {
             call.Note($"Warning: {note}");
         }
 
         // A script may resume right after it has started a daemon, so that daemon gets its usual time to join.
         var began = TimeProvider.System.GetTimestamp();
-        while (!call.Interactive && WithoutDaemon(cib, change, now) is [var node, ..])
+        while (!call.Interactive && ResumeView.WithoutDaemon(cib, change, now) is [var node, ..])
         {
             if (TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds)
             {
@@ -58,38 +58,4 @@ internal static class DisruptionPrompt
             : string.Concat(DatabaseView.BlockedWithout(cib, drain.Node).Select(database =>
                 $"Writes to {database} will be blocked while {drain.Node} is drained (in standby), because too few replicas remain. ")));
     }
-
-    /// <summary>Returns why a resumed resource or node stays in maintenance mode, or null.</summary>
-    public static string? StillPaused(Cib cib, CibChange change)
-    {
-        var name = change switch
-        {
-            CibChange.SetMeta { Name: "maintenance", Value: null } set => set.ResourceId,
-            CibChange.SetAttribute { Name: "maintenance", Value: null } set => set.Node,
-            _ => null,
-        };
-        if (name is null)
-        {
-            return null;
-        }
-
-        if (HealthRules.IsInMaintenance(cib))
-        {
-            return $"{name} stays in maintenance mode, because the whole cluster is in maintenance mode. To end that, run 'ha resume'.";
-        }
-
-        var holder = change is not CibChange.SetMeta ? null : CibChanges.Apply(cib, change).Cib.Configuration.Resources
-            .SelectMany(ResourceTree.Of).FirstOrDefault(one => ResourceTree.Of(one).Any(part => part.Id == name)
-                && BooleanText.IsTrue(one.Meta.EffectiveValue("maintenance")));
-        return holder is null ? null
-            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it. To end maintenance mode, remove that setting and run 'ha apply'."
-            : $"{name} stays in maintenance mode, because it is part of {holder.Id}, which is in maintenance mode. To end that, run 'ha resume {holder.Id}'.";
-    }
-
-    /// <summary>Returns the nodes that the change would get fenced only because their daemon is stopped.</summary>
-    public static List<string> WithoutDaemon(Cib cib, CibChange change, long now) =>
-        PreviewView.FencedOnResume(
-                cib, change, now,
-                includesFiles: cib.Status.Nodes.Any(node => node is { IsMember: true, IsProcessUp: not true }))
-            .FindAll(node => cib.Status.Find(node) is { IsMember: true, IsProcessUp: not true });
 }

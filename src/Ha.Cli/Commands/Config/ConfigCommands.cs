@@ -4,8 +4,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.Api;
+using Ha.Api.Views;
 using Ha.Cli.Commands.Queries;
-using Ha.Cli.Text;
 using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -52,7 +52,7 @@ internal static class ConfigCommands
         var cib = ReadCib(call, path, diagnostics, out var code);
         if (cib is null || diagnostics.HasErrors)
         {
-            call.Note(string.Join('\n', diagnostics.Items.Select(DiagnosticsText.Line)));
+            call.Note(string.Join('\n', diagnostics.Items.Select(CheckView.Line)));
             return code != ExitCode.Ok ? code : call.Fail(ExitCode.BadData, $"{(path == "-" ? "The CIB from standard input" : path)} has errors. Nothing was written.");
         }
 
@@ -62,8 +62,8 @@ internal static class ConfigCommands
         {
             Text = result.Text,
             Notes = [.. diagnostics.Items.Concat(result.Notes).Concat(StateNotes.Of(state))
-                .Select(DiagnosticsText.Line)],
-            Problems = [.. result.Problems.Select(DiagnosticsText.Line)],
+                .Select(CheckView.Line)],
+            Problems = [.. result.Problems.Select(CheckView.Line)],
         };
         if (output is not null && !TryWrite(output, result.Text, out var error))
         {
@@ -172,7 +172,7 @@ internal static class ConfigCommands
             return (Cib.Empty with { Configuration = configuration }, ExitCode.Ok);
         }
 
-        call.Note(string.Join('\n', read.Diagnostics.Select(DiagnosticsText.Line)));
+        call.Note(string.Join('\n', read.Diagnostics.Select(CheckView.Line)));
         return (null, call.Fail(ExitCode.BadConfiguration, $"{path} has errors. Run 'ha check {path}' for details."));
     }
 

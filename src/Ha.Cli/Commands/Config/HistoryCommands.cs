@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;

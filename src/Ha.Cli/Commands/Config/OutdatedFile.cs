@@ -73,7 +73,7 @@ internal static class OutdatedFile
     private static string FullPath(string path) => path == "-" ? path : Path.GetFullPath(path);
 
     private static string RecordPath(Invocation call) => Path.Combine(
-        call.Socket == CommandRoot.DefaultSocket ? "/var/lib/ha" : Path.GetDirectoryName(call.Socket) ?? "/",
+        call.Socket == NodeClient.DefaultSocket ? "/var/lib/ha" : Path.GetDirectoryName(call.Socket) ?? "/",
         "file-revisions");
 
     private static List<(long Revision, string Path)> Records(Invocation call)

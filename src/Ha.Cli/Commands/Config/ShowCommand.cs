@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Cli.Commands.Changes;
+using Ha.Api.Views;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Xml.Import;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Api.Views;
 using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -164,7 +165,7 @@ internal static class RehearseCommand
         {
             foreach (var diagnostic in diagnostics.Items)
             {
-                call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
+                call.Error.WriteLine(CheckView.Line(diagnostic));
             }
 
             return error.Length > 0

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
-using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Records;
 using Ha.Policy.Scheduling.CrmSimulate;
@@ -176,7 +175,7 @@ internal static class SimulateCommand
         // Warnings about individual cases are suppressed in batch mode.
         foreach (var diagnostic in ReferenceEquals(asked, s_wholeCase) ? [] : start.Diagnostics)
         {
-            call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
+            call.Error.WriteLine(CheckView.Line(diagnostic));
         }
 
         at = start.Remark.Length > 0 ? ClockCorrection.ToCalendar(start.Cib, start.Now) : null;

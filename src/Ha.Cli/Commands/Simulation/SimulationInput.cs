@@ -1,5 +1,5 @@
 using Ha.Api;
-using Ha.Cli.Text;
+using Ha.Api.Views;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -77,7 +77,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
         {
             foreach (var diagnostic in diagnostics.Items)
             {
-                call.Error.WriteLine(DiagnosticsText.Line(diagnostic));
+                call.Error.WriteLine(CheckView.Line(diagnostic));
             }
 
             return error.Length > 0 ? call.Fail(ExitCode.BadData, error) : ExitCode.BadConfiguration;

@@ -1,3 +1,4 @@
+using Ha.Api;
 using Ha.Resources.Linux;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Network;

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>A command-line option of an emulated Pacemaker tool.</summary>
 /// <param name="Name">The long name, without dashes.</param>

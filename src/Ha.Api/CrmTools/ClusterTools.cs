@@ -1,9 +1,8 @@
-using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates crm_node and pacemakerd. The functions have no side effects. Based on the man pages and on how
 /// agents call the tools.</summary>

@@ -1,10 +1,9 @@
 using System.Xml.Linq;
 using System.Xml.XPath;
-using Ha.Api;
 using Ha.InformationBase.Model;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates cibadmin, which queries and edits the CIB as Pacemaker XML. An edit results in a new configuration
 /// revision, just as <c>ha apply</c> does. The functions have no side effects. Based on cibadmin(8) and on how DRBD's

@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Xml;
 using System.Xml.Linq;
-using Ha.Api;
 using Ha.InformationBase.Model;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Implements --move, --ban and --clear of crm_resource, with the constraints that Pacemaker
 /// creates.</summary>

@@ -1,10 +1,9 @@
 using System.Globalization;
-using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates the Pacemaker tools that read and set attributes: crm_attribute, crm_master, attrd_updater,
 /// crm_standby and crm_failcount. The functions have no side effects. Based on the man pages and on how agents call the

@@ -1,14 +1,13 @@
 using System.Globalization;
-using Ha.Api;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Policy;
 using Ha.Policy.Scheduling.CrmSimulate;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates the Pacemaker tools that report cluster activity: crm_simulate, crmadmin and crm_resource
 /// --list-operations. The functions have no side effects. The output matches what the azure-events-az agent

@@ -1,5 +1,4 @@
 using Ha.Api.Replies;
-using Ha.Api.Views;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -7,7 +6,7 @@ using Ha.InformationBase.Xml.Import;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Cli.Commands.Changes;
+namespace Ha.Api.Views;
 
 /// <summary>What a new configuration would change, and how the cluster would react.</summary>
 /// <param name="Plan">The differences and the planned actions.</param>

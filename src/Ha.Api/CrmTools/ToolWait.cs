@@ -1,10 +1,8 @@
-using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
-using Ha.Cli.Commands.Changes;
 using Ha.InformationBase.Model;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Carries out --wait and --restart of crm_resource.</summary>
 internal static class ToolWait
@@ -25,7 +23,7 @@ internal static class ToolWait
             index = sent.Value.Index;
         }
 
-        var (idle, error) = await ChangeRun.WaitUntilIdle(client, index, step.Limit, default);
+        var (idle, error) = await IdleWait.Run(client, index, step.Limit, default);
         if (error is not null)
         {
             return new ToolOutcome.Fail(error.Code, error.Text);

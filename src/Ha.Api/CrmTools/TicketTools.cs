@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Ha.Api;
 using Ha.InformationBase.Model;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates crm_ticket, which the booth ticket manager calls to grant and revoke this site's tickets and to
 /// store ticket attributes. The functions have no side effects. Based on crm_ticket(8) and on booth's calls.</summary>

@@ -2,9 +2,8 @@ using System.Globalization;
 using System.Xml;
 using System.Xml.Linq;
 using System.Xml.XPath;
-using Ha.Api;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>The XML edit operations of cibadmin. Each changes the document in place or returns an error. Based on
 /// cibadmin(8) and on the responses of Pacemaker 2.1.</summary>

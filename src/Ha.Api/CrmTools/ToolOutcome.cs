@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>The outcome of an emulated Pacemaker tool: the output to print or the effect to perform. The nested records
 /// are the only cases.</summary>

@@ -1,12 +1,11 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy.Scheduling.CrmMon;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates stonith_admin, which agents and DRBD's fence-peer handler use to fence a node, wait for the
 /// result, and query the fencing history. The functions have no side effects. Based on stonith_admin(8) and on those

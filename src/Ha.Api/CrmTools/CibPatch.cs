@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Xml.Linq;
 using System.Xml.XPath;
-using Ha.Api;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Creates and applies XML patches, as crm_diff writes them and cibadmin --patch reads them. DRBD's fence-peer
 /// handler edits a copy of the CIB and submits the patch, which applies only if the CIB has not changed in the

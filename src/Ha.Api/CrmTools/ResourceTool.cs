@@ -1,11 +1,10 @@
 using System.Xml.Linq;
-using Ha.Api;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling.CrmMon;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates crm_resource. The functions have no side effects. Based on crm_resource(8).</summary>
 internal static class ResourceTool

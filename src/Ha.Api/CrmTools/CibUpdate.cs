@@ -1,5 +1,4 @@
 using System.Xml.Linq;
-using Ha.Api;
 using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -7,7 +6,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Shows the cluster as Pacemaker's XML, and turns an edit of that XML into changes of the cluster.</summary>
 internal static class CibUpdate

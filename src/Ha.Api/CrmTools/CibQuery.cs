@@ -2,9 +2,8 @@ using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 using System.Xml.XPath;
-using Ha.Api;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Implements cibadmin --query: returns the CIB as Pacemaker XML, or the parts that an XPath expression
 /// selects. The functions have no side effects. Based on cibadmin(8) and on how agents call it.</summary>

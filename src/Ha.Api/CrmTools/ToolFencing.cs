@@ -1,8 +1,7 @@
-using Ha.Api;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Submits a fencing request for stonith_admin and waits for its result. Waiting is essential, because after a
 /// success the caller assumes that the node is fenced.</summary>

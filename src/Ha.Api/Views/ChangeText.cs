@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Cli.Text;
+namespace Ha.Api.Views;
 
 /// <summary>Describes a committed change in one sentence.</summary>
 internal static class ChangeText

@@ -1,7 +1,7 @@
 using System.Xml;
 using System.Xml.XPath;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>An <see cref="XPathNavigator"/> wrapper that limits the number of steps of an XPath evaluation. A short
 /// expression with nested searches could otherwise take cubic time or worse.</summary>

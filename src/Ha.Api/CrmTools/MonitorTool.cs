@@ -1,12 +1,11 @@
 using System.Xml.Linq;
-using Ha.Api;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling.CrmMon;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates crm_mon, which always prints once here. Based on crm_mon(8).</summary>
 internal static class MonitorTool

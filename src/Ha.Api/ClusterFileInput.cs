@@ -1,9 +1,8 @@
-using Ha.Api;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Cli;
+namespace Ha.Api;
 
 /// <summary>A configuration file and its conf.d drop-ins, read from disk.</summary>
 /// <param name="File">The parsed result; null if the file cannot be read.</param>

@@ -1,11 +1,10 @@
-using Ha.Api;
-using Ha.Cli.Text;
+using Ha.Api.Views;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
-using static Ha.Cli.CrmTools.OptionValue;
+using static Ha.Api.CrmTools.OptionValue;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Emulates crm_verify: a CIB is valid if HaCluster would accept all of it.</summary>
 internal static class VerifyTool
@@ -31,6 +30,6 @@ internal static class VerifyTool
         List<Diagnostic> problems =
             [.. diagnostics.Items, .. imported?.Notes.Where(CibImport.IsLoss) ?? [], .. imported?.Problems ?? []];
         return problems.Count == 0 ? new ToolOutcome.Print("") : new ToolOutcome.Fail(
-            ExitCode.BadConfiguration, $"Errors found during check: config not valid\n{string.Join('\n', problems.Select(DiagnosticsText.Line))}");
+            ExitCode.BadConfiguration, $"Errors found during check: config not valid\n{string.Join('\n', problems.Select(CheckView.Line))}");
     }
 }

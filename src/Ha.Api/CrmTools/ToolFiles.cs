@@ -1,9 +1,8 @@
-using Ha.Api;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Reads and writes the files of the emulated Pacemaker tools. These are the files named by options, and the
 /// file named by the CIB_file environment variable, which a tool uses instead of the cluster. The daemon never opens

@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Turns a runtime override into a revision. What administrators set with pcs, crmsh or the tools in /usr/sbin
 /// is configuration. As an override, it would be missing from <c>ha config show</c>, and would defeat the

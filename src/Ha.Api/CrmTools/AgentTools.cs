@@ -1,11 +1,10 @@
 using System.Text;
-using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Cli.CrmTools;
+namespace Ha.Api.CrmTools;
 
 /// <summary>Implements the Pacemaker command-line tools that agents call, such as crm_attribute and cibadmin. Each tool
 /// is a link to the <c>ha</c> executable, which selects the tool by the name it was invoked under. The tools query the
@@ -45,7 +44,7 @@ internal static class AgentTools
     /// <summary>The executable names of all emulated Pacemaker tools.</summary>
     public static IReadOnlyCollection<string> Names => s_tools.Keys;
 
-    private static string Socket => Environment.GetEnvironmentVariable("HA_SOCKET") ?? CommandRoot.DefaultSocket;
+    private static string Socket => Environment.GetEnvironmentVariable("HA_SOCKET") ?? NodeClient.DefaultSocket;
 
     private static bool IsFromDrbd => Environment.GetEnvironmentVariable("DRBD_RESOURCE") is { Length: > 0 };
 

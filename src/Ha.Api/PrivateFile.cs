@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Ha.Cli;
+namespace Ha.Api;
 
 /// <summary>Writes files that only their owner may read, such as a configuration with passwords.</summary>
 internal static class PrivateFile
