@@ -396,8 +396,9 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
 
         _polledAt = Now;
         var relayed = (state.View?.Members ?? []).Except(state.Mutual).Select(member => member.NodeId).ToList();
-        PeerLinks? LinksOf(EngineNode node) => _mesh!.LinksOf(node.Id) is not { } links ? null : links with
+        PeerLinks? LinksOf(EngineNode node) => _mesh!.LinksOf(node.Id, Now) is not { } links ? null : links with
         {
+            IsUnheard = links.HeardAgo > SuspectAfter + s_fileInterval,
             IsRelayed = relayed.Contains(node.Id),
             Silence = state.Silences.FirstOrDefault(silence => silence.Node == node.Name),
         };

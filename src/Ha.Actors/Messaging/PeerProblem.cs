@@ -39,4 +39,7 @@ public enum PeerProblemKind
     /// <summary>The peer's heartbeats are overdue, but it does not count as failed yet. This causes no event or alert,
     /// because a long failure detection time is chosen to tolerate pauses.</summary>
     NoHeartbeat,
+
+    /// <summary>The connections with the peer stall or break, and many packets to it were lost before.</summary>
+    PacketLoss,
 }

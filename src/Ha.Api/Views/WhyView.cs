@@ -214,7 +214,8 @@ internal static class WhyView
             Next = NodeExplanations.IsInMinority(view) ? [.. WhyNext.OfMinority(view)]
                 : node.IsUnclean ? [WhyNext.ConfirmOff(node.Name)]
                 : NodeExplanations.NeedsStart(view, node) ? [$"systemctl start ha     run on {node.Name}, after powering it on if it is off"]
-                : node.Reason == NodeExplanations.DaemonDown ? [$"systemctl status ha     run on {node.Name} to see why its ha daemon is not responding"]
+                : node.IsPending && NodeExplanations.LacksDaemon(view, node.Name)
+                    ? [$"systemctl status ha     run on {node.Name} to see why its ha daemon is not responding"]
                 : node.Code == Cause.OnFailStandby ? [NodeExplanations.CleanupCommand(view.Cib, node.Name)]
                 : node.IsStandby ? [$"ha node undrain {node.Name}"]
                 : [],

@@ -64,6 +64,16 @@ internal sealed class ConnectedPeers(IMeshEvents events)
         }
     }
 
+    /// <summary>Returns the time since the node's last message on a connection that is still open.</summary>
+    public TimeSpan HeardAgo(uint node)
+    {
+        lock (_gate)
+        {
+            return TimeProvider.System.GetElapsedTime(_entries.Where(entry => entry.Key.NodeId == node)
+                .Select(entry => entry.Value.HeardAt).DefaultIfEmpty().Max());
+        }
+    }
+
     /// <summary>Passes a message on unless it is a duplicate. The same message can arrive on each network.</summary>
     public void Receive(LinkMember daemon, long number, ReadOnlyMemory<byte> message)
     {
@@ -71,7 +81,7 @@ internal sealed class ConnectedPeers(IMeshEvents events)
         {
             if (_entries.TryGetValue(daemon, out var entry) && number > entry.LastNumber)
             {
-                entry.LastNumber = number;
+                (entry.LastNumber, entry.HeardAt) = (number, TimeProvider.System.GetTimestamp());
                 events.OnMessage(daemon, message);
             }
         }
@@ -84,5 +94,7 @@ internal sealed class ConnectedPeers(IMeshEvents events)
         public bool HasSeenFin { get; set; }
 
         public long LastNumber { get; set; }
+
+        public long HeardAt { get; set; }
     }
 }

@@ -17,6 +17,16 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
     /// a port or a link.</summary>
     public PeerSilence? Silence { get; init; }
 
+    /// <summary>The time since the peer's last message.</summary>
+    public TimeSpan HeardAgo { get; init; }
+
+    /// <summary>True if no heartbeats arrive. A connection from a host that has been reset looks open for a
+    /// while.</summary>
+    public bool IsUnheard { get; init; }
+
+    /// <summary>See <see cref="PacketLoss"/>. It is reported only while the peer or a connection is missing.</summary>
+    public bool LosesPackets { get; init; }
+
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
     public bool HasOtherKey { get; init; }
 
@@ -55,7 +65,9 @@ internal sealed class LinkProblems
         var found = all.SelectMany(peer => peer.Links is { } links ? Of(peer.Node, links, port) : []).ToList();
         _since = found.ToDictionary(problem => problem, problem => _since.GetValueOrDefault(problem, now));
         var before = Current;
-        Current = found.Where(problem => now - _since[problem] >= minDuration).ToValueList();
+        Current = found
+            .Where(problem => problem.Kind == PeerProblemKind.PacketLoss || now - _since[problem] >= minDuration)
+            .ToValueList();
         return Current != before;
     }
 
@@ -65,11 +77,16 @@ internal sealed class LinkProblems
             node, PeerProblemKind.KeyMismatch, $"{node} and this node have different cluster keys. {KeyAdvice}")],
         { Outbound: 0, HasUnlistedKey: true } =>
             [new PeerProblem(node, PeerProblemKind.KeyMismatch, UnlistedKey(node))],
-        { Silence: { SilentAfter: not null } or { ReportedOffBy: not "" } } => [],
+        { Silence.ReportedOffBy: not "" } => [],
+        { LosesPackets: true } and ({ Outbound: 0 } or { Inbound: 0 } or { IsUnheard: true }) => [new PeerProblem(
+            node, PeerProblemKind.PacketLoss,
+            $"The network between this node and {node} loses packets, so their connections break. "
+            + "Check the cables, the switch ports and 'ip -s link' on both hosts.")],
+        { Silence.SilentAfter: not null } => [],
         { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"This node cannot reach {node} directly, and another node relays the messages. Repair the network between this node and {node}.")],
-        { Outbound: 0, Inbound: 0 } => [],
+        { Outbound: 0, Inbound: 0 } or { Outbound: 0, IsUnheard: true } => [],
         { Outbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
             $"{node} can connect to this node, but this node cannot connect to {node}. Open TCP port {port} in the firewall of {node}.")],

@@ -33,6 +33,7 @@ internal sealed class PeerConnection(
     private string _lastWarning = "";
     private bool _hasUnlistedKey;
     private bool _isRefused;
+    private PacketLoss _loss = PacketLoss.None;
 
     /// <summary>The sequence number of the last message sent.</summary>
     public long Number
@@ -49,18 +50,21 @@ internal sealed class PeerConnection(
     /// <summary>The failure detection time, from which the timeouts of new connections are derived.</summary>
     public TimeSpan LostAfter { get; set; } = settings.LostAfter;
 
-    /// <summary>Returns the state of the connections with this peer.</summary>
-    public PeerLinks Links()
+    /// <summary>Returns the state of the connections with this peer. Call it about once a second.</summary>
+    public PeerLinks Links(TimeSpan now)
     {
-        var all = connectedPeers.CountOf(peer.Node);
+        var (all, heardAgo) = (connectedPeers.CountOf(peer.Node), connectedPeers.HeardAgo(peer.Node));
         lock (_gate)
         {
+            _loss = _loss.After(_open.Select(path => path.NewTraffic()), now);
             return new PeerLinks(
                 _open.Count, Math.Max(0, all - _open.Count),
                 peer.Addresses.Where(address => !_open.Exists(path => path.Address.Equals(address))).ToValueList())
             {
                 HasOtherKey = _otherKeyAt.Count > 0,
                 HasUnlistedKey = _hasUnlistedKey,
+                LosesPackets = _loss.IsSevere,
+                HeardAgo = heardAgo,
             };
         }
     }
@@ -127,6 +131,15 @@ internal sealed class PeerConnection(
             {
                 _wake.Release();
             }
+        }
+    }
+
+    /// <summary>Records that the peer has connected with its own node key, but with another cluster key.</summary>
+    public void NoteOtherKey()
+    {
+        lock (_gate)
+        {
+            _otherKeyAt.UnionWith(peer.Addresses.Except(_open.Select(path => path.Address)));
         }
     }
 
@@ -199,11 +212,15 @@ internal sealed class PeerConnection(
                 or InvalidDataException or OperationCanceledException or ObjectDisposedException)
             {
                 _hasUnlistedKey = false;
-                SetOtherKey(address, e is AuthenticationException);
                 Explain(address, e);
                 if (Handshake.IsClosedByPeer(e))
                 {
+                    // A daemon that has learned that its key is retired stops listening, and still has that key.
                     events.OnHostAnswered(peer.Node, isEmpty: true);
+                }
+                else
+                {
+                    SetOtherKey(address, e is AuthenticationException);
                 }
             }
 
@@ -246,7 +263,8 @@ internal sealed class PeerConnection(
         connectedPeers.Open(daemon);
         var (isClosedByPeer, isOrderly) = (false, false);
         var mayStayOpen = settings.Trust.Watch(peer.Node, identity, settings.Self.NodeId < peer.Node);
-        using var path = new SendQueue(address, mayStayOpen, CancellationTokenSource.CreateLinkedTokenSource(cancel));
+        using var path =
+            new SendQueue(socket, address, mayStayOpen, CancellationTokenSource.CreateLinkedTokenSource(cancel));
         try
         {
             lock (_gate)
@@ -321,18 +339,26 @@ internal sealed class PeerConnection(
         }
     }
 
-    private sealed class SendQueue(IPEndPoint address, Func<bool> mayStayOpen, CancellationTokenSource ended)
-        : IDisposable
+    private sealed class SendQueue(
+        Socket socket, IPEndPoint address, Func<bool> mayStayOpen, CancellationTokenSource ended) : IDisposable
     {
         // The sender writes to the non-blocking socket itself. Waking another thread would cost more than the write.
         private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
             new UnboundedChannelOptions { SingleReader = true, AllowSynchronousContinuations = true });
 
         private long _waiting;
+        private TcpCounters _counters;
 
         public IPEndPoint Address => address;
 
         public CancellationToken Cancel => ended.Token;
+
+        public TcpCounters NewTraffic()
+        {
+            var before = _counters;
+            _counters = TcpCounters.Of(socket);
+            return _counters.Since(before);
+        }
 
         public void Add(byte[] frame)
         {

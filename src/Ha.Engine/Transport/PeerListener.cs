@@ -35,6 +35,9 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
     /// <summary>Called with a node's ID when that node has connected and authenticated.</summary>
     public Action<uint> OnPeerConnected { get; set; } = static _ => { };
 
+    /// <summary>Called with a node's ID when that node has been refused because of its cluster key.</summary>
+    public Action<uint> OnOtherKey { get; set; } = static _ => { };
+
     /// <summary>The message for a daemon that has the cluster key but is not in the node list; null to send nothing. It
     /// carries the current node list.</summary>
     public byte[]? RemovalNotice { get; set; }
@@ -124,8 +127,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             try
             {
                 var identity = await Handshake.Secure(
-                    stream, settings.Trust, settings.Invitations.IsInvited, settings.OnRequest is not null,
-                    limit.Token);
+                    stream, settings.Trust, AdmitWithoutClusterKey, settings.OnRequest is not null, limit.Token);
                 if (identity is null)
                 {
                     await JoinProtocol.Serve(stream, settings.Invitations, from, cancel);
@@ -170,6 +172,17 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                 slots.Release();
             }
         }
+    }
+
+    private bool AdmitWithoutClusterKey(byte[] publicKey)
+    {
+        var text = NodeKey.TextOf(publicKey);
+        if (settings.Trust.Nodes.Nodes.FirstOrDefault(node => node.Key.Length > 0 && node.Key == text) is { } listed)
+        {
+            OnOtherKey(listed.Id);
+        }
+
+        return settings.Invitations.IsInvited(publicKey);
     }
 
     private async Task ServeRequest(Socket socket, SslStream stream, PeerIdentity identity, CancellationToken cancel)

@@ -23,6 +23,7 @@ internal sealed class TlsMesh : IAsyncDisposable
         _listener = new PeerListener(settings, _connectedPeers, events)
         {
             OnPeerConnected = node => ConnectionOf(node)?.Wake(),
+            OnOtherKey = node => ConnectionOf(node)?.NoteOtherKey(),
         };
     }
 
@@ -101,7 +102,7 @@ internal sealed class TlsMesh : IAsyncDisposable
     public int Flush(IEnumerable<EngineNode> nodes) => nodes.Count(node => ConnectionOf(node.Id)?.Flush() is true);
 
     /// <summary>Returns the state of the connections with a node, or null if it is not a peer.</summary>
-    public PeerLinks? LinksOf(uint node) => ConnectionOf(node)?.Links();
+    public PeerLinks? LinksOf(uint node, TimeSpan now) => ConnectionOf(node)?.Links(now);
 
     /// <summary>Probes whether the kernel of a node's host responds, unless a probe is already running.</summary>
     public void ProbeHost(uint node)

@@ -30,7 +30,8 @@ internal static class OutageEvents
     /// <summary>Returns the event for an observation of the node whose state is <paramref name="view"/>.</summary>
     public static OutageEvent Of(LocalEvent observed, ReplicaView view) => observed switch
     {
-        LocalEvent.QuorumLost lost => OfNode(view.Self, QuorumLost, $"{view.Self} lost quorum. {lost.Reason}"),
+        LocalEvent.QuorumLost lost => OfNode(
+            view.Self, QuorumLost, $"{view.Self} lost quorum. {NodeExplanations.OfPacketLoss(view) ?? lost.Reason}"),
         LocalEvent.QuorumRegained => OfNode(view.Self, QuorumRegained, $"{view.Self} has quorum again"),
 
         // Every node of a partition sends this alert. They cannot agree on one sender while the membership changes.
@@ -68,6 +69,7 @@ internal static class OutageEvents
         PeerProblemKind.AddressMissing => "address-missing",
         PeerProblemKind.KeyMismatch => "key-mismatch",
         PeerProblemKind.NoHeartbeat => "no-heartbeat",
+        PeerProblemKind.PacketLoss => "packet-loss",
         _ => "peer-problem",
     };
 

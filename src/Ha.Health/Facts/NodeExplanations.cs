@@ -56,7 +56,25 @@ internal static class NodeExplanations
 
     /// <summary>Explains why a node whose host responds is not connected.</summary>
     public static string OfReachableHost(ReplicaView view, string node) =>
-        Has(view, node, PeerProblemKind.KeyMismatch) ? $"its authentication key is not accepted by {view.Self}" : DaemonDown;
+        Has(view, node, PeerProblemKind.KeyMismatch) ? $"its authentication key is not accepted by {view.Self}"
+        : Has(view, node, PeerProblemKind.PacketLoss) ? "the network to it loses packets"
+        : DaemonDown;
+
+    /// <summary>True if the node's host responds, and nothing but its daemon can explain why it is missing.</summary>
+    public static bool LacksDaemon(ReplicaView view, string node) => !IsConnected(view, node)
+        && view.Hosts.Contains(node) && !Has(view, node, PeerProblemKind.KeyMismatch)
+        && !Has(view, node, PeerProblemKind.PacketLoss);
+
+    /// <summary>Explains the lack of quorum if all missing nodes are up and lose packets; otherwise null.</summary>
+    public static string? OfPacketLoss(ReplicaView view)
+    {
+        var missing = view.EngineNodes.Select(node => node.Name).Where(node => !IsConnected(view, node)).ToList();
+        var isCause = missing.Count > 0
+            && missing.TrueForAll(node => view.Hosts.Contains(node) && Has(view, node, PeerProblemKind.PacketLoss));
+        return isCause
+            ? $"No quorum, because the network to {CauseText.Join(missing)} loses packets. Repair it, or a node may be fenced."
+            : null;
+    }
 
     private static bool Has(ReplicaView view, string node, PeerProblemKind kind) =>
         view.PeerProblems.Any(problem => problem.Node == node && problem.Kind == kind);

@@ -46,7 +46,7 @@ internal static class QuorumConditions
         var text = isOnlyCause
             ? $"No quorum, because this node cannot connect to {string.Join(" or ", running)} (a blocked port or a different cluster key, as reported above). "
                 + $"Do not confirm {string.Join(" or ", running)} as powered off (ha node confirm-off), because ha is still running there."
-            : inactive.Reason;
+            : NodeExplanations.OfPacketLoss(view) ?? inactive.Reason;
         return NoQuorum.Of("", text)
             .CausedBy(HealthRules.UnloggedFailures(view).Select(one => FencingConditions.Failed.KeyOf(one.Target)))
             .CausedBy(view.PeerProblems.SelectMany(problem => ObstaclesOf(view, problem.Node)));

@@ -54,4 +54,40 @@ public sealed class LinkProblemTests
         problems.Update([("n2", links)], 5490, TimeSpan.FromSeconds(4));
         Assert.Contains("cannot reach n2 directly", Assert.Single(problems.Current).Text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void The_stale_connection_of_a_booting_host_is_not_reported_as_a_closed_port()
+    {
+        var problems = new LinkProblems();
+        var links = new PeerLinks(0, 1, []) { IsUnheard = true };
+        problems.Update([("n2", links)], 5490, TimeSpan.Zero);
+        problems.Update([("n2", links)], 5490, TimeSpan.FromMinutes(1));
+        Assert.Empty(problems.Current);
+    }
+
+    [Theory]
+    [InlineData(0, 1, true)]
+    [InlineData(1, 0, true)]
+    [InlineData(0, 0, true)]
+    [InlineData(1, 1, false)]
+    public void Packet_loss_explains_a_missing_connection(int outbound, int inbound, bool isReported)
+    {
+        var problems = new LinkProblems();
+        problems.Update([("n2", new PeerLinks(outbound, inbound, []) { LosesPackets = true })], 5490, TimeSpan.Zero);
+        Assert.Equal(isReported ? [PeerProblemKind.PacketLoss] : [], problems.Current.Select(one => one.Kind));
+    }
+
+    // Each letter is a second: all is delivered (.), some is retransmitted (r), or nothing is acknowledged (x).
+    [Theory]
+    [InlineData("..........rr.xr", true)]
+    [InlineData("rrxrxxxxxxxxxx", true)]
+    [InlineData("....rxxxxxxxxx", false)]
+    [InlineData("....rxxxxxxr..", false)]
+    [InlineData("r..........r..........r", false)]
+    [InlineData("rrrrxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx", false)]
+    public void Packet_loss_differs_from_a_dead_or_paused_host(string seconds, bool isSevere) => Assert.Equal(
+        isSevere,
+        seconds.Index().Aggregate(PacketLoss.None, (loss, second) => loss.After(
+            [new TcpCounters(6, second.Item == '.' ? 0u : 2, second.Item == 'x' ? 0u : 100)],
+            TimeSpan.FromSeconds(second.Index))).IsSevere);
 }
