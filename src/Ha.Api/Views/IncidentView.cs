@@ -108,7 +108,7 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
 
     public string? Step => Event.Code switch
     {
-        EventCodes.OperationFailed => "failure",
+        EventCodes.OperationFailed or EventCodes.NodeSilent => "failure",
         EventCodes.NodeLost or EventCodes.NodeUnreachable or EventCodes.NodeRebooted => Detection,
         EventCodes.FencingRequested or EventCodes.FencingAttemptFailed => Fencing,
         EventCodes.NodeFenced or EventCodes.NodeConfirmedOff => Fencing,
@@ -117,7 +117,7 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
         var code => code is not null && Incidents.IsServiceOutage(code) ? Alert : null,
     };
 
-    public bool IsOfNode => Step is Detection or Fencing || Event.Code is EventCodes.NodeJoined;
+    public bool IsOfNode => Step is Detection or Fencing || Event.Code is EventCodes.NodeJoined or EventCodes.NodeSilent;
 
     public bool IsFiring => Step == Alert && !Event.Text.StartsWith(ConditionChange.Resolved, StringComparison.Ordinal);
 }

@@ -11,6 +11,9 @@ internal static class EventCodes
     public const string NodeConfirmedOff = "node-confirmed-off";
     public const string ClusterRestarted = "cluster-restarted";
 
+    /// <summary>The last sign of a node that was lost afterwards.</summary>
+    public const string NodeSilent = "node-silent";
+
     /// <summary>A node without quorum has lost another one, which may well be a member.</summary>
     public const string NodeUnreachable = "node-unreachable";
 

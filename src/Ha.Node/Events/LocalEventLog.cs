@@ -110,7 +110,12 @@ internal sealed class LocalEventLog : IDisposable
         }
     }
 
-    private void Add(OutageEvent happened, ReplicaView view)
+    /// <summary>Records when a lost node was last heard.</summary>
+    public void AddSilence(string node, DateTimeOffset since) => Add(
+        new OutageEvent("member", node, "", $"{node} stopped responding", null) { Code = EventCodes.NodeSilent },
+        _view(), since);
+
+    private void Add(OutageEvent happened, ReplicaView view, DateTimeOffset? earlier = null)
     {
         var (kind, node, resource, text, alert) = happened;
         lock (_gate)
@@ -125,8 +130,9 @@ internal sealed class LocalEventLog : IDisposable
             var first = ((view.CommitIndex + 1) * EventLog.NumbersPerChange) - Limit - 1;
             var number = view.IsActive ? 0 : _pending.Select(one => one.Number).Append(first).Max() + 1;
             _lastId = Math.Max(_lastId + 1, (long)(_time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMicroseconds);
+            var id = earlier is { } at ? (long)(at - DateTimeOffset.UnixEpoch).TotalMicroseconds : _lastId;
             _pending.Add(new PendingRecord(
-                new LocalRecord(_lastId, kind, node, resource, text) { Code = happened.Code }, number,
+                new LocalRecord(id, kind, node, resource, text) { Code = happened.Code }, number,
                 IsCommitted: false, alert?.Kind ?? "",
                 alert?.Details.ToDictionary(pair => pair.Key, pair => pair.Value) ?? [],
                 [.. RecipientsOf(view).Where(to => alert is not null && AlertChecks.IsSubscribed(to.Alert, alert))

@@ -1,3 +1,5 @@
+using Ha.Engine;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Node.Events;
 
@@ -9,6 +11,7 @@ internal sealed partial class NodeHost
     private Action<CommitBatch>[] CreateCommitListeners()
     {
         var prefetch = new CgroupPrefetch(_cgroups, () => View, Now);
+        var silences = new SilenceTimes();
         var warmUp = new WarmUp(() => View, Now);
         var attributes = new InheritedAttributes(
             Path.GetDirectoryName(_settings.Socket) ?? _settings.RunDirectory, _incarnation, Warn);
@@ -24,6 +27,9 @@ internal sealed partial class NodeHost
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),
             batch => _metrics?.OnCommitted(batch.View, batch.Changes),
             batch => _stateTimes.OnCommitted(batch.Before, batch.View, batch.Changes),
+            batch => silences
+                .Step(batch.View, (_link as EmbeddedLink)?.SuspectAfter ?? default, TimeProvider.System.GetUtcNow())
+                .ForEach(lost => _localEvents.AddSilence(lost.Node, lost.Since)),
             _ => _localEvents.OnStateChanged(),
             _ => warmUp.OnStateChanged(),
         ];
