@@ -42,6 +42,7 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
     private readonly Dictionary<string, TimeSpan> _timeouts = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Resource, string Operation), (double Ratio, DateTimeOffset At)> _ratios = [];
     private readonly DowntimeTracker _downtime = new();
+    private readonly OutageTimes _outages = new();
 
     // The current transition: its ID, the times of its first and latest activity, and whether any operation failed.
     private (string Id, DateTimeOffset From, DateTimeOffset To, bool HasFailed)? _transition;
@@ -65,6 +66,7 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
     {
         lock (_gate)
         {
+            _outages.Update(view.IsActive ? view.Cib.Configuration : null, now);
             if (!view.IsActive)
             {
                 _isFollowing = false;
@@ -161,6 +163,7 @@ internal sealed class ClusterCounters(string incarnation, Meter meter)
         foreach (var resource in _downtime.Resources)
         {
             snapshot.Add(ClusterMetrics.Failures, _failures.GetValueOrDefault(resource), ("resource", resource));
+            snapshot.Add(ClusterMetrics.Outage, _outages.Of(resource, now).TotalSeconds, ("resource", resource));
             snapshot.Add(ClusterMetrics.Unavailable, _downtime.DowntimeOf(resource, now).TotalSeconds, ("resource", resource));
         }
 

@@ -58,6 +58,9 @@ internal static class ClusterMetrics
     public static readonly Metric Unavailable = new(
         "ha.unavailable", "Total downtime of a resource that should have been running, in seconds", "s", IsCounter: true);
 
+    public static readonly Metric Outage = new(
+        "ha.outage", "Total time in which an outage of a resource was reported, in seconds", "s", IsCounter: true);
+
     public static readonly Metric Transitions = new("ha.transitions", "Number of completed transitions", IsCounter: true);
     public static readonly Metric TransitionRunning = new("ha.transition.running", "1 while the cluster has actions left to run");
     public static readonly Metric SchedulerDuration = new("ha.scheduler.duration", "Duration of the last scheduler run, in seconds", "s");
@@ -112,7 +115,7 @@ internal static class ClusterMetrics
     public static IReadOnlyList<Metric> All { get; } =
     [
         State, SpareNodes, Quorate, Votes, MemberUp, NodeInfo, NodeDrained, NodeUnclean, ResourceState, ResourceWanted,
-        ResourceNotRunning, FailCount, Failures, Operations, TimeoutRatio, Moves, Unavailable, Transitions,
+        ResourceNotRunning, FailCount, Failures, Operations, TimeoutRatio, Moves, Unavailable, Outage, Transitions,
         TransitionRunning, SchedulerDuration, FencingEnabled, Fencing, Revision, ConfigurationChanged, Paused,
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
         DatabaseLag, DatabaseRestart, DatabaseKept, BalancerServer,
