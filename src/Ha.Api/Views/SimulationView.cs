@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Api.Replies;
 using Ha.Health;
+using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Scheduling.CrmSimulate;
@@ -23,8 +24,8 @@ internal static class SimulationView
         var report = result.Report!;
         return new SimulationReply
         {
-            State = StateOf(report),
-            StateAfter = result.ReportAfter is { } after ? StateOf(after) : "",
+            State = SimulatedConditions.VerdictOf(report),
+            StateAfter = result.ReportAfter is { } after ? SimulatedConditions.VerdictOf(after) : "",
             Facts = FactsOf(report, now),
             Attention = [.. AttentionOf(report)],
             Steps = [.. report.Steps.Select(StepView.Of)],
@@ -154,36 +155,13 @@ internal static class SimulationView
         }
     }
 
-    private static string StateOf(PolicyReport report)
-    {
-        // A clone is down only if none of its instances is active.
-        var isDown = report.Resources
-            .Where(resource => resource.IsWanted)
-            .GroupBy(resource => InstanceId.ResourceOf(resource.Id), StringComparer.Ordinal)
-            .Any(alike => alike.All(resource => resource.ActiveOn.IsEmpty));
-        var isDegraded = AttentionOf(report).Any() || report.Resources.Any(HasProblem);
-        return Verdict.Of([isDown ? Severity.Critical : Severity.Info, isDegraded ? Severity.Warning : Severity.Info]);
-    }
-
     private static IEnumerable<string> ProblemsOf(PolicyReport report) => report.Resources
-        .Where(HasProblem)
+        .Where(SimulatedConditions.HasProblem)
         .Select(resource => StepView.WithSource(
             $"{resource.Id}: {resource.Text}", SourceText.Of(resource.Origin)));
 
-    private static bool HasProblem(ResourcePlan resource) => resource.IsWanted && resource.Code.Length > 0;
-
-    private static IEnumerable<string> AttentionOf(PolicyReport report)
-    {
-        if (!report.IsFencingEnabled)
-        {
-            yield return "fencing is disabled, so a split brain can corrupt data";
-        }
-
-        foreach (var node in report.Nodes.Where(node => node.Code.Length > 0))
-        {
-            yield return node.Text;
-        }
-    }
+    private static IEnumerable<string> AttentionOf(PolicyReport report) =>
+        SimulatedConditions.OfCluster(report).Select(one => one.Text);
 
     private static string FactsOf(PolicyReport report, long? now)
     {
