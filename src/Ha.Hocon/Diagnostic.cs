@@ -43,6 +43,9 @@ public sealed record Diagnostic(
     /// <summary>True if the source line contains a secret and must not be shown.</summary>
     public bool IsPrivate { get; init; }
 
+    /// <summary>True if something that works with Pacemaker would fail after a takeover.</summary>
+    public bool PreventsTakeover { get; init; }
+
     /// <summary>The maximum number of errors, and separately of warnings, that one run reports.</summary>
     public const int Limit = 20;
 

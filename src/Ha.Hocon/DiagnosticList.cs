@@ -45,7 +45,8 @@ public sealed class DiagnosticList
         }
     }
 
-    private void Add(Diagnostic diagnostic)
+    /// <summary>Adds a diagnostic, up to the limit.</summary>
+    public void Add(Diagnostic diagnostic)
     {
         var isError = diagnostic.Severity == Severity.Error;
         var isRoom = isError ? !IsFull : _items.Count - _errors < Diagnostic.Limit;

@@ -11,18 +11,11 @@ public static class CauseText
     /// <summary>Separates a node's state from the reason for that state.</summary>
     public const string Because = " because ";
 
-    /// <summary>The start of each text for an action that waits for another action of the same resource. It is a text
-    /// and not a flag, because the CLI must recognize such a wait in a JSON reply.</summary>
-    public const string OwnWait = "it must first be ";
-
     /// <summary>A ban names at most this many nodes, and otherwise gives their number.</summary>
     public const int MaxListedNodes = 3;
 
     /// <summary>Explains the choice between nodes with equal scores.</summary>
     public const string TieBreak = "a tie goes to the node with the fewest resources (if that is also equal, to the node where the resource already runs, or else to the first node by name)";
-
-    /// <summary>Returns true if the text describes a wait for another action of the same resource.</summary>
-    public static bool IsOwnWait(string text) => text.StartsWith(OwnWait, StringComparison.Ordinal);
 
     /// <summary>Returns the part of a text that stays the same when node names are filled in.</summary>
     public static string Core(string text) => IsNodeState(text) ? text[NodeIs.Length..] : text;

@@ -182,4 +182,5 @@ public sealed record StepPlan
 /// <param name="Code">A <see cref="Cause"/> code; empty if there is nothing notable.</param>
 /// <param name="Text">A human-readable explanation.</param>
 /// <param name="Origin">The place in the configuration that causes it.</param>
-public sealed record WaitPlan(string Code, string Text, Origin Origin);
+/// <param name="IsOwn">True for a wait for another action of the same resource.</param>
+public sealed record WaitPlan(string Code, string Text, Origin Origin, bool IsOwn = false);

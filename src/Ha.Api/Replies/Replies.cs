@@ -201,7 +201,11 @@ internal sealed record WhyReply
 internal sealed record RuleChangeReply(string At, string Id, bool Holds, string Source);
 
 /// <summary>One cause in an explanation, with its source location in the configuration.</summary>
-internal sealed record CauseReply(string Code, string Node, string Text, string Source);
+internal sealed record CauseReply(string Code, string Node, string Text, string Source)
+{
+    /// <summary>True for a wait for another action of the same resource; otherwise absent.</summary>
+    public bool? Own { get; init; }
+}
 
 /// <summary>A resource's total score on one node, and its components.</summary>
 internal sealed record NodeScoreReply(string Node, string Total, IReadOnlyList<ScorePartReply> Parts);

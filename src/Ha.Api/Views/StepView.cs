@@ -22,7 +22,8 @@ internal static class StepView
         step.CanRun ? 1 : 0, step.Task, resource, step.Node, (long)step.Interval.TotalMilliseconds, step.Why.Code,
         step.Why.Text, SourceText.Of(step.Why.Origin), [.. step.WaitsFor.Select(Of)]);
 
-    private static CauseReply Of(WaitPlan wait) => new(wait.Code, "", wait.Text, SourceText.Of(wait.Origin));
+    private static CauseReply Of(WaitPlan wait) =>
+        new(wait.Code, "", wait.Text, SourceText.Of(wait.Origin)) { Own = wait.IsOwn ? true : null };
 
     /// <summary>Describes an action, for example "start web on n1".</summary>
     public static string Phrase(StepReply step) => Phrase(step.Task, step.Resource, step.Node, step.IntervalMs);
@@ -56,12 +57,12 @@ internal static class StepView
 
         // Omit a resource's dependencies on its own actions, such as stop before start, unless the action is blocked.
         var waits = step.WaitsFor
-            .Where(wait => step.Number == 0 || !CauseText.IsOwnWait(wait.Text))
+            .Where(wait => step.Number == 0 || wait.Own is not true)
             .ToList();
         foreach (var wait in waits.Take(MaxWaitsShown))
         {
             var text = withCodes ? $"{wait.Text} [{wait.Code}]" : wait.Text;
-            parts.Add(step.Number == 0 ? WithSource(text, wait.Source) : AsWait(text));
+            parts.Add(step.Number == 0 ? WithSource(text, wait.Source) : AsWait(wait.Code, text));
         }
 
         if (waits.Count > MaxWaitsShown)
@@ -88,9 +89,9 @@ internal static class StepView
     }
 
     // Without the label, a text such as "its state on n2 is not known yet" reads as the reason for the action.
-    private static string AsWait(string text) =>
-        text.Contains(" must first be ", StringComparison.Ordinal)
-        || text.Contains(" is waiting ", StringComparison.Ordinal)
+    private static string AsWait(string code, string text) =>
+        code is Cause.WaitsFor or Cause.WaitsForFencing or Cause.WaitsForAttribute
+            or Cause.Serialized or Cause.NodeNotUnfenced
             ? text
             : $"delayed because {text}";
 

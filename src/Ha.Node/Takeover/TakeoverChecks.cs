@@ -3,7 +3,6 @@ using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node.Commands.HostChecks;
 using Ha.Policy.Scheduling.CrmMon;
 using static Ha.Node.Takeover.TakeoverFinding;
 
@@ -78,8 +77,7 @@ internal static class TakeoverChecks
         diagnostics.Where(one => one.Code is not ("HA2126" or "HA2197")).Select(one => one switch
         {
             { Code: "HA2232" } => Unsupported(TextOf(one)),
-            { Severity: Severity.Error } or { Code: "HA2155" } => Required(TextOf(one), one.Fix),
-            _ when one.Message.Contains(DrbdInspection.Unreachable, StringComparison.Ordinal) =>
+            { Severity: Severity.Error } or { Code: "HA2155" } or { PreventsTakeover: true } =>
                 Required(TextOf(one), one.Fix),
             _ => Difference(TextOf(one), one.Fix),
         });

@@ -9,9 +9,6 @@ namespace Ha.Node.Commands.HostChecks;
 /// cluster fences no node, and DRBD's fence-peer handler must ban the promoted role from the peer.</summary>
 internal static class DrbdInspection
 {
-    /// <summary>The words of the finding that prevents a takeover.</summary>
-    public const string Unreachable = "cannot reach the cluster";
-
     private const string Code = "HA2194";
     private const string Tools = "/run/ha/tools";
 
@@ -99,8 +96,10 @@ internal static class DrbdInspection
             && host.List(PacemakerTools.Originals).Count == 0)
         {
             yield return new HostFinding(
-                Code, $"the {handler} handler of {resource} {Unreachable}, because {Tools} is not in its PATH (that directory has ha's versions of the Pacemaker tools)",
-                $"install the package ha-pacemaker-tools, or {fix}");
+                Code,
+                $"the {handler} handler of {resource} cannot reach the cluster, because {Tools} is not in its PATH "
+                    + "(that directory has ha's versions of the Pacemaker tools)",
+                $"install the package ha-pacemaker-tools, or {fix}") { PreventsTakeover = true };
         }
     }
 }

@@ -62,7 +62,11 @@ internal static partial class HostInspection
             var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
             foreach (var finding in findings)
             {
-                diagnostics.Warning(finding.Code, at, $"'{primitive.Id}' on {self}: {finding.Text}", finding.Fix);
+                var text = $"'{primitive.Id}' on {self}: {finding.Text}";
+                diagnostics.Add(new Diagnostic(Severity.Warning, finding.Code, at, text, finding.Fix)
+                {
+                    PreventsTakeover = finding.PreventsTakeover,
+                });
             }
         }
 

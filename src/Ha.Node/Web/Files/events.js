@@ -74,9 +74,11 @@ async function read(isNew) {
   }
 }
 
+const isLoss = item => item.code === 'node-lost' || item.code === 'node-unreachable';
+
 // What somebody wanted, a service that died, or a node that was lost; the epoch without it is told just before.
-const isCause = (item, next) => item.kind === 'config' || /\blost\b|^monitor .* failed/.test(item.text)
-  || (item.kind === 'member' && next?.at === item.at && /\blost\b/.test(next.text));
+const isCause = (item, next) => item.kind === 'config' || isLoss(item) || item.code === 'operation-failed'
+  || (item.kind === 'member' && next?.at === item.at && isLoss(next));
 
 /** Puts events together that came shortly after one another: newest first. */
 export function together(all) {
@@ -86,7 +88,7 @@ export function together(all) {
     const story = found.at(-1);
     if (story && at - story.to < (isCause(item, all[index + 1]) ? breath : quiet)) {
       story.events.push(item);
-      story.to = at;
+      story.to = Math.max(story.to, at);
     } else {
       found.push({ from: at, to: at, events: [item] });
     }
@@ -97,8 +99,8 @@ export function together(all) {
 // What tells most about the rest: the loss of a node, then a failure, then what somebody wanted.
 function headline(story) {
   const ranks = [
-    item => item.kind === 'member' && /lost|left|gone/.test(item.text), item => item.kind === 'fence',
-    item => /\bfailed\b/.test(item.text), item => item.kind === 'config', item => item.kind === 'member', () => true,
+    item => isLoss(item) || item.code === 'node-left', item => item.kind === 'fence',
+    item => item.code === 'operation-failed', item => item.kind === 'config', item => item.kind === 'member', () => true,
   ];
   return ranks.map(rank => story.events.find(rank)).find(Boolean);
 }

@@ -342,12 +342,12 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
     {
         var resource = input.Resource!;
         var isOwn = resource == asked.Resource;
-        var mustBe = isOwn ? CauseText.OwnWait : $"{resource.Id} must first be ";
+        var mustBe = isOwn ? "it must first be " : $"{resource.Id} must first be ";
         var node = input.Node?.Name ?? "";
         if (input.Is(Tasks.Monitor) && input.IntervalMs == 0)
         {
             return (isOwn ? 1 : 4, input.Node?.Index ?? 0, new Why(
-                Cause.WaitsForProbe, $"{mustBe}probed on {node}"));
+                Cause.WaitsForProbe, $"{mustBe}probed on {node}") { IsOwnWait = isOwn });
         }
 
         var (relation, origin) = Relation(input, asked);
@@ -372,7 +372,8 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
         var turn = isOwn ? $"{mustBe}{done}{where}" : $"it is waiting for the planned {input.Task} of {resource.Id} on {node}";
         return (isOwn ? 5 : 3, input.Id, IsSerialized(asked, input)
             ? new Why(Cause.Serialized, $"{turn}, because an ordering of kind Serialize{relation} lets only one of the two actions run at a time", origin)
-            : new Why(Cause.WaitsFor, $"{mustBe}{done}{where}{relation}", origin));
+                { IsOwnWait = isOwn }
+            : new Why(Cause.WaitsFor, $"{mustBe}{done}{where}{relation}", origin) { IsOwnWait = isOwn });
     }
 
     private static bool IsSerialized(PolicyAction asked, PolicyAction input)

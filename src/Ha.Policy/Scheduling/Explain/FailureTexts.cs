@@ -9,6 +9,9 @@ namespace Ha.Policy.Scheduling.Explain;
 /// it.</summary>
 internal readonly record struct Why(string Code, string Text, Origin Origin = default)
 {
+    /// <summary>See <see cref="WaitPlan.IsOwn"/>.</summary>
+    public bool IsOwnWait { get; init; }
+
     /// <summary>See <see cref="ResourcePlan.Subject"/>.</summary>
     public string? Subject { get; init; }
 

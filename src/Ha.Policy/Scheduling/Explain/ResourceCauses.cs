@@ -297,7 +297,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             foreach (var wait in waits.Of(start))
             {
-                if (wait.Code != Cause.WaitsFor || !CauseText.IsOwnWait(wait.Text))
+                if (wait.Code != Cause.WaitsFor || !wait.IsOwnWait)
                 {
                     return wait;
                 }

@@ -236,7 +236,7 @@ internal sealed class SchedulerReport
             .ToValueList();
     }
 
-    private static WaitPlan ToWaitPlan(Why why) => new(why.Code, why.Text, why.Origin);
+    private static WaitPlan ToWaitPlan(Why why) => new(why.Code, why.Text, why.Origin, why.IsOwnWait);
 
     private static int Rank(string task) => task switch
     {

@@ -107,7 +107,7 @@ internal static class StepOrder
             IsFencing = isFencing,
             Why = new WaitPlan(why.Code, why.Text, why.Origin),
             WaitsFor = report.WaitsOf(action)
-                .Select(wait => new WaitPlan(wait.Code, wait.Text, wait.Origin)).ToValueList(),
+                .Select(wait => new WaitPlan(wait.Code, wait.Text, wait.Origin, wait.IsOwnWait)).ToValueList(),
         };
     }
 }

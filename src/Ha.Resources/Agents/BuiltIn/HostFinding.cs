@@ -11,6 +11,9 @@ public sealed record HostFinding(string Code, string Text, string Fix)
     /// <summary>Diagnostic code: a database's configuration file cannot be read, or belongs to other data.</summary>
     public const string BadConfigFile = "HA2144";
 
+    /// <summary>True if something that works with Pacemaker would fail after a takeover.</summary>
+    public bool PreventsTakeover { get; init; }
+
     /// <summary>Returns a finding if a database's own configuration has another port than its resource.</summary>
     /// <param name="configured">The port in the server's configuration; null or empty if it sets none.</param>
     /// <param name="port">The resource's port.</param>
