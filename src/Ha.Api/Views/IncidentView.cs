@@ -50,7 +50,10 @@ internal static class IncidentView
         var node = one.Event.Node;
         if (one.Event.Code == EventCodes.NodeJoined)
         {
-            losses.Remove(node);
+            // A node that was cut off has reported the others as lost, although they never left.
+            var unconfirmed = losses.Keys.Where(
+                other => losses[other].TrueForAll(loss => loss.Event.Code == EventCodes.NodeUnreachable));
+            unconfirmed.Append(node).ToList().ForEach(name => losses.Remove(name));
             return;
         }
 

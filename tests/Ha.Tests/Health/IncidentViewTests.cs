@@ -19,6 +19,7 @@ public sealed class IncidentViewTests
     [InlineData(Failover + ", 12 resource-started n1 vip, 12 resource-starting n1 web", "www : detection+0 fencing+3 start+1 start+0")]
     [InlineData(Failover + ", 12 resource-promoted n1 db, 30 resource-started n2 db", "dbs 4: detection+0 fencing+3 start+1 served+0")]
     [InlineData(Failover + ", 1 node-silent n2, 12 resource-started n1 web", "www 11: failure+0 detection+7 fencing+3 start+1 served+0")]
+    [InlineData("1 node-unreachable n2, 2 node-joined n3, " + Failover + ", 12 resource-started n1 web", "www 4: detection+0 fencing+3 start+1 served+0")]
     [InlineData(Restart, "www 3: failure+0 stop+1 start+2 served+0")]
     [InlineData(Restart + ", 9 resource-stopped n2 web, 10 resource-started n1 web", "www 3: failure+0 stop+1 start+2 served+0")]
     [InlineData(Restart + ", 99 operation-failed n2 web", "www 3: failure+0 stop+1 start+2 served+0 | www : failure+0")]
