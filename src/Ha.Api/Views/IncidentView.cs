@@ -120,7 +120,8 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
         var code => code is not null && Incidents.IsServiceOutage(code) ? Alert : null,
     };
 
-    public bool IsOfNode => Step is Detection or Fencing || Event.Code is EventCodes.NodeJoined or EventCodes.NodeSilent;
+    public bool IsOfNode =>
+        Step is Detection or Fencing || Event.Code is EventCodes.NodeJoined or EventCodes.NodeSilent;
 
     public bool IsFiring => Step == Alert && !Event.Text.StartsWith(ConditionChange.Resolved, StringComparison.Ordinal);
 }

@@ -83,7 +83,8 @@ internal static class ResumeView
             .SelectMany(ResourceTree.Of).FirstOrDefault(one => ResourceTree.Of(one).Any(part => part.Id == name)
                 && BooleanText.IsTrue(one.Meta.EffectiveValue("maintenance")));
         return holder is null ? null
-            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it. To end maintenance mode, remove that setting and run 'ha apply'."
+            : holder.Id == name ? $"{name} stays in maintenance mode, because the configuration file sets 'maintenance' for it. "
+                + "To end maintenance mode, remove that setting and run 'ha apply'."
             : $"{name} stays in maintenance mode, because it is part of {holder.Id}, which is in maintenance mode. To end that, run 'ha resume {holder.Id}'.";
     }
 
