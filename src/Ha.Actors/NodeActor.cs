@@ -11,6 +11,7 @@ using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Network;
 using Ha.Resources.Readiness;
 
 namespace Ha.Actors;
@@ -59,6 +60,9 @@ public sealed record NodePorts(
     /// <summary>Runs checks and observes readiness; null to do neither.</summary>
     public IServiceProbes? Probes { get; init; }
 
+    /// <summary>Pings third parties and watches a service's clients; null to do neither.</summary>
+    public IHostNetwork? Network { get; init; }
+
     /// <summary>Returns true if probes use the compact log entries.</summary>
     public Func<Cib, bool> MayBatchProbes { get; init; } = static _ => false;
 
@@ -103,7 +107,8 @@ public sealed class NodeActor : UntypedActor
         var executor = Context.ActorOf(Props.Create(() => new ExecutorActor(replica, actorPorts)), "executor");
         var power = Context.ActorOf(Props.Create(() => new PowerStatusActor(replica, actorPorts)), "power");
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, power, actorPorts)), "fencer");
-        ReportSource[] sources = [.. ports.Reports, HostSources.Grace, HostSources.Sbd(ports.SbdProblem)];
+        ReportSource[] sources =
+            [.. ports.Reports, HostSources.Grace, HostSources.Sbd(ports.SbdProblem), .. NetworkSources(ports)];
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(replica, incarnation, sources)), "reports");
         if (ports.Watchdog is { } watchdog)
         {
@@ -161,6 +166,13 @@ public sealed class NodeActor : UntypedActor
                 break;
         }
     }
+
+    private static IEnumerable<ReportSource> NetworkSources(NodePorts ports) => ports switch
+    {
+        { Network: { } network, Probes: { } probes } => [ThirdParties.Source(network), HolderSource.Of(network, probes)],
+        { Network: { } network } => [ThirdParties.Source(network)],
+        _ => [],
+    };
 
     // Never restart an actor: after a bug, the state of the others may be wrong too. The whole daemon exits instead.
     /// <inheritdoc/>

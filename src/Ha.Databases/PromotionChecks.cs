@@ -135,15 +135,17 @@ public static class PromotionChecks
     private static PromotionAnswer.No? WhyOutdated(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var cluster = view.Cluster;
-        if (!cluster.MayBeOutdated || !view.Policy.MayWriteAlone)
+        var absent = OthersOf(cluster, record).Where(node => !HasReported(cluster, node)).ToList();
+
+        // Two absent servers can acknowledge writes for each other.
+        if (!cluster.MayBeOutdated || (!view.Policy.MayWriteAlone && absent.Count < 2))
         {
             return null;
         }
 
-        var absent = OthersOf(cluster, record).Where(node => !HasReported(cluster, node)).ToList();
         return absent.Count > 0
             ? new PromotionAnswer.No(
-                $"{Names(absent)} may have accepted writes as a primary without replicas while {cluster.Self} was down",
+                $"{Names(absent)} may have accepted writes while {cluster.Self} was down",
                 $"Bring {Names(absent)} back online, so that the nodes' data can be compared. {OrAccept(cluster)}")
             : Best(peers) is { } best && best.Position > view.Own.Position
             ? new PromotionAnswer.No(

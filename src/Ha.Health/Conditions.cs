@@ -37,7 +37,8 @@ internal static class Conditions
         HostConditions.Of,
         FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, BalancerConditions.Of,
-        ServiceConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of, ClockConditions.Of,
+        ServiceConditions.Of, ThirdPartyConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
+        ClockConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>

@@ -60,6 +60,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// <summary>Why <c>fence_sbd</c> could not reset this host; empty if it could.</summary>
     public string SbdProblem { get; set; } = "";
 
+    /// <summary>True if the gateway answers this host's pings.</summary>
+    public bool ReachesGateway { get; set; } = true;
+
     /// <summary>Further facts that this host's next daemon publishes.</summary>
     public IReadOnlyList<ReportSource> Reports { get; set; } = [];
 

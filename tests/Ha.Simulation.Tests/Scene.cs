@@ -13,14 +13,20 @@ internal sealed class Scene : IDisposable
     /// <summary>Boots the nodes n1, n2 and so on, and waits for their epoch.</summary>
     public Scene(
         int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null,
-        bool hasPager = false, bool hasProcedures = false, bool recordsHosts = false, bool isQuick = false)
+        bool hasPager = false, bool hasProcedures = false, bool recordsHosts = false, bool isQuick = false,
+        Func<string, bool>? asksThirdParties = null)
     {
         var engine = Knobs.Default.Engine with { DetectionTime = lostAfter ?? Knobs.Default.Engine.DetectionTime };
         var knobs = new Knobs { IsEmbedded = isEmbedded, Engine = engine };
         Cluster = new SimulatedCluster(seed, Scenario.Hosts(nodes), knobs, isQuick: isQuick)
         {
             WatchdogTimeout = watchdog,
-            AdjustPorts = (_, ports) => ports with { RecordsHosts = recordsHosts },
+        };
+        Cluster.AdjustPorts = (host, ports) => ports with
+        {
+            RecordsHosts = recordsHosts,
+            Network = asksThirdParties?.Invoke(host.Name) is true
+                ? new Fakes.SimulatedHostNetwork(Cluster.Scheduler, host) : null,
         };
         if (hasPager)
         {

@@ -187,16 +187,18 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void A_service_that_is_unreachable_everywhere_moves_once_and_is_reported()
+    public void A_service_that_is_unreachable_everywhere_returns_to_its_first_node_and_is_reported()
     {
         Start(3).Break(ServiceFault.Firewall, _scene.Hosts);
         _scene.Wait(1500);
-        Assert.Equal((1, "DOWN"), (_scene.Moves, _scene.Status.State));
+        Assert.Equal((3, "n3", "DOWN"), (_scene.Moves, Service.Holder, _scene.Status.State));
         Assert.Contains("service-unreachable/app", Problems, StringComparison.Ordinal);
         Service.Faults.Clear();
         _scene.Wait(5);
-        Assert.Equal("node-not-ready/vip/n3", Problems);
-        Assert.Equal("", Move("n3"));
+        Assert.Equal("no-spare-node/vip", Problems);
+        Assert.Equal("", Move("n2"));
+        Assert.Equal("node-not-ready/vip/n1", Problems);
+        _scene.Commit(new CibChange.Cleanup("app", null, ""));
         Within(5, () => Problems.Length == 0);
     }
 

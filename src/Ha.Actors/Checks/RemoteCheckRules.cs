@@ -51,12 +51,19 @@ internal static class RemoteCheckRules
             : hasFailed ? RemoteChecks.Unreachable : RemoteChecks.Pending;
         var isKept = state.Result?.Run == run
             && (conclusion == RemoteChecks.Pending || conclusion == state.Result.State);
-        return state with
-        {
-            HasFailedAlone = isAlone,
-            Result = isKept
-                ? state.Result : new(run, conclusion, state.Streak.Last.Failure, state.Result?.Reached ?? ""),
-        };
+        var (last, reached) = (state.Streak.Last, state.Result?.Reached ?? "");
+        var result = isKept ? state.Result! : new(run, conclusion, last.Failure, reached, last.Stage);
+        var failsAlone = counts && FailsAlone(cib, self, endpoint, hasFailed, state.Result is { FailsAlone: true });
+        return state with { HasFailedAlone = isAlone, Result = result with { FailsAlone = failsAlone } };
+    }
+
+    // When a service breaks, one checker always notices first. The mark therefore ends when a second one fails too.
+    private static bool FailsAlone(Cib cib, string self, ServiceEndpoint endpoint, bool hasFailed, bool wasMarked)
+    {
+        var results = RemoteChecks.RunOf(cib, endpoint) is { } run ? RemoteChecks.ResultsOf(cib, endpoint, run) : [];
+        var others = results.Where(one => one.Node != self).Select(one => one.Result?.State).ToList();
+        return others.Contains(RemoteChecks.Verified) ? hasFailed || wasMarked
+            : wasMarked && !others.Contains(RemoteChecks.Unreachable);
     }
 
     /// <summary>Returns what a director publishes about its own balancer: that it was reached before. The checking

@@ -22,6 +22,11 @@ public static class MoveRules
             && !set.Needs.Any(id => ResourceReadiness.Of(old, id).IsNotReady)
         select new CibChange.RequestMove(move.ResourceId, move.FromNodes[0], ReturnReason, now);
 
+    /// <summary>Returns the request that takes a resource back to a node, although that node is not ready.</summary>
+    public static CibChange Return(Cib cib, string resource, string node, long now) => new CibChange.RequestMove(
+        cib.Configuration.Resources.First(top => ResourceTree.Of(top).Any(part => part.Id == resource)).Id, node,
+        ReturnReason, now);
+
     /// <summary>True if the service has arrived, but it is not known yet whether its clients are served.</summary>
     public static bool IsBeingVerified(Plan plan, Cib cib, MoveRequest move, long now)
     {

@@ -395,8 +395,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         };
         var isRefused = !next.IsHarmless && Witnesses.Contains(_view!.Cib.Configuration, _self);
         var hasCheck = _ports.Probes is not null && CheckRules.AppliesTo(request, _view!.Cib.Configuration);
+        var end = EndOf(intent);
         Context.Run(
-            () => isRefused ? Task.FromResult(ResultRules.OnWitness) : RunAgent(request),
+            () => isRefused ? Task.FromResult(ResultRules.OnWitness) : RunAgent(request, end),
             result => hasCheck && CheckRules.IsRunning(result)
                 ? new UnconfirmedResult(intent.Id, request, result) : new ExecutorMessage.Ended(intent.Id, result),
             fault => new ExecutorMessage.Ended(
@@ -407,6 +408,13 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     {
         if (!_running.Remove(operationId, out var intent))
         {
+            return;
+        }
+
+        if (ForgetMonitor(intent))
+        {
+            RunNext(intent.ResourceId);
+            StopLocally();
             return;
         }
 

@@ -29,7 +29,7 @@ public sealed partial class ExecutorActor
             Node = _self,
         };
         var ended = new ExecutorMessage.SecondCopyStopped(id);
-        Context.Run(() => RunAgent(request), _ => ended, _ => ended);
+        Context.Run(() => RunAgent(request, _ports.End), _ => ended, _ => ended);
     }
 
     private void OnSecondCopyStopped(string id)

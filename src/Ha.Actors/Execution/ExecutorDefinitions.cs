@@ -49,10 +49,10 @@ public sealed partial class ExecutorActor
     }
 
     // Runs outside the actor.
-    private Task<AgentResult> RunAgent(AgentRequest request)
+    private Task<AgentResult> RunAgent(AgentRequest request, CancellationToken end)
     {
         _ports.Started.Flush();
-        return _ports.Agents.Run(request, _ports.End);
+        return _ports.Agents.Run(request, end);
     }
 
     // Returns the requested probe if the one with an earlier definition found nothing, and null if the result counts.

@@ -121,9 +121,13 @@ public sealed partial class ExecutorActor
         foreach (var intent in stops)
         {
             Must.Hold(intent.Node == _self && intent.Entry.Operation is OperationName.Stop or OperationName.Demote);
-            if (!_running.Values.Any(running => running.ResourceId == intent.ResourceId))
+            PublishLocalStops([.. _localStops.Union([InstanceId.ResourceOf(intent.ResourceId)])]);
+            if (_running.Values.FirstOrDefault(running => running.ResourceId == intent.ResourceId) is { } busy)
             {
-                PublishLocalStops([.. _localStops.Union([InstanceId.ResourceOf(intent.ResourceId)])]);
+                EndIfMonitor(busy);
+            }
+            else
+            {
                 Enqueue(intent);
             }
         }

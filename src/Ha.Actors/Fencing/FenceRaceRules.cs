@@ -24,12 +24,18 @@ public static class FenceRaceRules
     /// <summary>Returns how long this node waits before it fences the target.</summary>
     /// <param name="view">This node's view.</param>
     /// <param name="target">The node to fence.</param>
-    /// <param name="hasCarrier">False if this node's cables are unplugged. It then loses against a node that has more
-    /// resources, because it could serve no client.</param>
+    /// <param name="hasCarrier">False if this node's cables are unplugged, and it has no third party to ask. It then
+    /// loses against a node that has fewer resources, because it could serve no client.</param>
     public static TimeSpan Delay(ReplicaView view, string target, bool hasCarrier) =>
         FencingDevices.DelaysBreakTie(view.Cib.Configuration, view.Self, target) ? TimeSpan.Zero
             : (IsConnected(view, target) ? ShortestDelay : TimeToFence(view, view.Self))
                 * ((Loses(view.Cib, view.Self, target) ? 1 : 0) + (hasCarrier ? 0 : 2));
+
+    /// <summary>Returns how much longer a node waits if none of its third parties answers. The target can fence it
+    /// within that time, whatever delays are configured. Both nodes get the same time, so their order stays if neither
+    /// gets an answer.</summary>
+    public static TimeSpan CutOffDelay(ReplicaView view, string target) =>
+        2 * (IsConnected(view, target) ? ShortestDelay : Turn(view, target));
 
     /// <summary>Returns how long this node waits after a failed attempt, or null if the target cannot be fencing this
     /// node.</summary>
@@ -46,12 +52,7 @@ public static class FenceRaceRules
             return null;
         }
 
-        // Both nodes must compute the same length, so it depends only on the committed state.
-        var (shared, configuration) = (view with { UnloggedFencing = [] }, view.Cib.Configuration);
-        HoconUnits.TryDuration(configuration.Property("priority-fencing-delay") ?? "0", "s", out var configured);
-        var turn = (long)Math.Ceiling(((string[])[view.Self, target])
-            .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node))
-            .Append(configured).Max().TotalSeconds);
+        var turn = (long)Math.Ceiling(Turn(view, target).TotalSeconds);
         var earliest = Math.Max(now + (long)ShortestDelay.TotalSeconds, began + (2 * turn));
         var own = string.CompareOrdinal(view.Self, target) > 0 ? turn : 0;
         var late = (((earliest - own) % (2 * turn)) + (2 * turn)) % (2 * turn);
@@ -79,6 +80,16 @@ public static class FenceRaceRules
             && (code == OcfExit.Ok || code == promoted)) ?? 0;
         var (own, other) = (Active(self), Active(target));
         return own != other ? own < other : string.CompareOrdinal(self, target) > 0;
+    }
+
+    // Returns the time that either node needs for one fencing. Both must compute the same length, so it depends only on
+    // the committed state.
+    private static TimeSpan Turn(ReplicaView view, string target)
+    {
+        var (shared, configuration) = (view with { UnloggedFencing = [] }, view.Cib.Configuration);
+        HoconUnits.TryDuration(configuration.Property("priority-fencing-delay") ?? "0", "s", out var configured);
+        return ((string[])[view.Self, target])
+            .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node)).Append(configured).Max();
     }
 
     // A target whose host is still connected is not in a partition.

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Ha.Actors.Coordination;
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
@@ -98,7 +99,7 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
                     Forget(cleanup.ResourceId is { } id ? ServiceSet.Of(configuration, id)?.Needs
                         ?? [] : _primitives.Keys);
                     break;
-                case CibChange.SetAttribute { Name: RemoteChecks.Attribute }:
+                case CibChange.SetAttribute { Name: RemoteChecks.Attribute or HolderFinding.Attribute }:
                     Request(ServiceEndpoint.AllOf(configuration).Values.Select(one => one.AddressResource));
                     break;
                 case CibChange.ReportNode report when report.Node == _view.Self:
@@ -136,8 +137,7 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
         // If this node's own check fails too, the service has failed, and the monitor reports that.
         async Task<Observed> Observe()
         {
-            var (endpoint, _, _, reason) = ReadinessMachine.ResultsFor(view.Cib, id)
-                .FirstOrDefault(one => one.Node == view.Self && one.State == RemoteChecks.Unreachable);
+            var (endpoint, reason) = ReachRules.FailureOn(view.Cib, view.Self, id);
             var worksHere = endpoint is not null && view.IsActive
                 && (endpoint.IsBalancer
                     || (await probes.Check(endpoint.Resource, endpoint.Check, isRemote: false)).IsGood);
@@ -164,19 +164,23 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
         }
     }
 
-    private void CarryOut(ReadinessEffect effect, Primitive primitive, ReplicaView view)
+    private void CarryOut(ReadinessEffect? effect, Primitive primitive, ReplicaView view)
     {
-        if (effect == ReadinessEffect.StopCopy)
+        switch (effect)
         {
-            executor.Tell(new ExecutorMessage.StopSecondCopy(primitive));
+            case ReadinessEffect.StopCopy:
+                executor.Tell(new ExecutorMessage.StopSecondCopy(primitive));
+                break;
+            case ReadinessEffect.CleanUp:
+                Propose(new CibChange.Cleanup(primitive.Id, view.Self, $"{view.Self} may have been repaired"));
+                break;
+            case ReadinessEffect.Return back:
+                Propose(MoveRules.Return(view.Cib, primitive.Id, back.Node, view.Seconds(Context.Now, Context.WallClock)));
+                break;
         }
 
-        if (effect == ReadinessEffect.CleanUp)
-        {
-            var cleanup = new CibChange.Cleanup(primitive.Id, view.Self, $"{view.Self} may have been repaired");
-            replica.Tell(new ReplicaMessage.Propose(
-                $"{ports.Config.Incarnation}-repair{_requests++}", view.Self, cleanup, s_deadline));
-        }
+        void Propose(CibChange change) => replica.Tell(new ReplicaMessage.Propose(
+            $"{ports.Config.Incarnation}-repair{_requests++}", view.Self, change, s_deadline));
     }
 
     // A report omits the primitives that are simply ready, so it must wait for the first observation of each.

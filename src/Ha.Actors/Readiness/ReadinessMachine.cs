@@ -21,6 +21,9 @@ internal sealed record ReadinessState
     /// <summary>The conclusion from that. It lasts until the address is reached here, or until a cleanup.</summary>
     public ResourceReadiness? Unreachable { get; init; }
 
+    /// <summary>True once this node has asked for the address to return to the node that it first left.</summary>
+    public bool HasRequestedReturn { get; init; }
+
     /// <summary>When the copy that was started outside the cluster is stopped; null if there is none.</summary>
     public TimeSpan? StopCopyAt { get; init; }
 
@@ -47,34 +50,35 @@ internal sealed record ReadinessInput(Cib Cib, string Self, Primitive Primitive,
 }
 
 /// <summary>What the node does after an observation, besides publishing it.</summary>
-internal enum ReadinessEffect
+internal abstract record ReadinessEffect
 {
-    None,
-    StopCopy,
-    CleanUp,
+    public sealed record StopCopy : ReadinessEffect;
+
+    public sealed record CleanUp : ReadinessEffect;
+
+    /// <summary>Takes back a move that has not helped.</summary>
+    public sealed record Return(string Node) : ReadinessEffect;
 }
 
 /// <summary>Turns observations into the readiness that this node publishes. Pure functions.</summary>
-/// <remarks>If only the other nodes' check of an address fails, its node must be left. The next node that finds the
-/// same keeps the address, because the cause is then outside the nodes.</remarks>
 internal static class ReadinessMachine
 {
     private static readonly TimeSpan s_stopPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_copyReportTime = TimeSpan.FromMinutes(1);
 
-    public static (ReadinessState Next, ReadinessEffect Effect) Step(
+    public static (ReadinessState Next, ReadinessEffect? Effect) Step(
         ReadinessState state, ReadinessInput input, TimeSpan now)
     {
         var found = input.Found.Readiness;
-        var next = WithCopy(WithReach(state, input, now), input, now);
+        var next = WithCopy(ReachRules.After(state, input, now), input, now);
         next = next with
         {
             Damping = state.Damping.After(found.IsNotReady, now),
             MayBeRepaired = state.MayBeRepaired || found.IsNotReady || HaveChanged(state.Entry?.Digests, found.Digests),
         };
         var isChanging = next.Damping.IsChanging(input.Found, now);
-        var entry = found.IsNotReady || next.Unreachable is null
-            ? found with { IsChanging = isChanging } : next.Unreachable;
+        var entry = (found.IsNotReady ? null : next.Unreachable ?? ReachRules.OfFailingChecker(input))
+            ?? found with { IsChanging = isChanging };
         var hasStoppedCopy = now - next.CopyStoppedAt < s_copyReportTime;
         var isWatched = isChanging || next.StopCopyAt is not null || IsFailingElsewhere(input) || entry.MustLeave;
         next = next with
@@ -92,63 +96,23 @@ internal static class ReadinessMachine
         };
         if (now >= next.StopCopyAt)
         {
-            return (next with { StopCopyAt = now + s_stopPause, CopyStoppedAt = now }, ReadinessEffect.StopCopy);
+            return (next with { StopCopyAt = now + s_stopPause, CopyStoppedAt = now }, new ReadinessEffect.StopCopy());
+        }
+
+        if (ReachRules.ReturnTarget(next, input, now) is { } first)
+        {
+            return (next with { HasRequestedReturn = true }, new ReadinessEffect.Return(first));
         }
 
         return entry is { IsNotReady: false, IsChanging: false } && next.StopCopyAt is null
-            ? AfterRepair(next, input) : (next, ReadinessEffect.None);
+            ? AfterRepair(next, input) : (next, null);
     }
 
-    /// <summary>Returns the endpoints of an address that other nodes check, with their combined results.</summary>
-    public static IEnumerable<(ServiceEndpoint Endpoint, string? Node, string State, string Reason)> ResultsFor(
-        Cib cib, string address) =>
-        from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
-        where endpoint.AddressResource == address && endpoint.IsRemote
-        let result = RemoteChecks.Of(cib, endpoint)
-        select (endpoint, RemoteChecks.RunOf(cib, endpoint)?.Node, result.State, result.Reason);
-
     private static bool IsFailingElsewhere(ReadinessInput input) => !input.IsStopped
-        && ResultsFor(input.Cib, input.Primitive.Id).Any(one => one.State == RemoteChecks.Unreachable);
+        && ReachRules.ResultsFor(input.Cib, input.Primitive.Id).Any(one => one.State == RemoteChecks.Unreachable);
 
     private static bool HaveChanged(string? before, string after) =>
         before is { Length: > 0 } && after.Length > 0 && before != after;
-
-    private static ReadinessState WithReach(ReadinessState state, ReadinessInput input, TimeSpan now)
-    {
-        var id = input.Primitive.Id;
-
-        // A problem that this node knows of explains the failure, and so does one that has only just ended.
-        if (input is { Unreachable: { } failure, Found.Readiness.IsNotReady: false }
-            && !state.Damping.IsChanging(input.Found, now))
-        {
-            var since = state.UnreachableSince ?? now;
-            var isNew = now - since >= Damping.ReportDelay && state.Unreachable is null or { IsFromLastRun: true };
-            var isFirst = !input.Cib.Status.Nodes.Any(node => ResourceReadiness.Of(node, id).IsStillUnreachable);
-            var finding = new ResourceReadiness(
-                ReadinessStates.NotReady, failure, MustLeave: isFirst, IsStillUnreachable: true);
-            return state with { UnreachableSince = since, Unreachable = isNew ? finding : state.Unreachable };
-        }
-
-        state = state with { UnreachableSince = null };
-        if (state.Unreachable is not { } known)
-        {
-            return state;
-        }
-
-        var results = ResultsFor(input.Cib, id).ToList();
-        var isReached = results.Exists(one => one.State == RemoteChecks.Verified)
-            && results.TrueForAll(one => one.State is RemoteChecks.Verified or RemoteChecks.NotVerified);
-        if (results.Count == 0 || (isReached && results.TrueForAll(one => one.Node == input.Self)))
-        {
-            return state with { Unreachable = null };
-        }
-
-        var stopped = known with
-        {
-            MustLeave = false, IsFromLastRun = true, IsStillUnreachable = known.IsStillUnreachable && !isReached,
-        };
-        return input.IsStopped ? state with { Unreachable = stopped } : state;
-    }
 
     // A copy that was started in maintenance mode is left to the probes that follow it.
     private static ReadinessState WithCopy(ReadinessState state, ReadinessInput input, TimeSpan now)
@@ -166,7 +130,7 @@ internal static class ReadinessMachine
     }
 
     // A cleanup lets a repaired node count again. It waits for a quiet moment, because it causes a probe.
-    private static (ReadinessState, ReadinessEffect) AfterRepair(ReadinessState state, ReadinessInput input)
+    private static (ReadinessState, ReadinessEffect?) AfterRepair(ReadinessState state, ReadinessInput input)
     {
         var (id, history) = (input.Primitive.Id, input.Node?.HistoryOf(input.Primitive.Id));
         var needsProbe = state.ProbedInstallation != input.Found.Installation
@@ -175,14 +139,14 @@ internal static class ReadinessMachine
             entry => entry.Status is not (OperationStatus.Done or OperationStatus.Pending)) == true);
         if (!isBanned || !input.IsStopped)
         {
-            return (state with { MayBeRepaired = false }, ReadinessEffect.None);
+            return (state with { MayBeRepaired = false }, null);
         }
 
         var isBusy = input.Cib.Status.Nodes.SelectMany(node => node.HistoryOf(id)?.Entries ?? [])
             .Any(entry => entry.Status == OperationStatus.Pending);
         return isBusy || SecondCopyRules.IsPaused(input.Cib, input.Self, id)
-            ? (state, ReadinessEffect.None)
+            ? (state, null)
             : (state with { MayBeRepaired = false, ProbedInstallation = input.Found.Installation },
-                ReadinessEffect.CleanUp);
+                new ReadinessEffect.CleanUp());
     }
 }

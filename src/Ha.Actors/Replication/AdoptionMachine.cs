@@ -229,12 +229,10 @@ internal static class AdoptionMachine
         ValueList<LogEntry> entries)
     {
         Must.Hold(!adopting.HasAdopted && adopting.Epoch == state.Log.Meta.Promised);
-        var present = adopting.Promises.Keys.Select(state.NameOf).ToHashSet(StringComparer.Ordinal);
-        // A node that promised this epoch is running again, so it must no longer count as fenced.
         var meta = state.Log.Meta with
         {
             LogEpoch = adopting.Epoch,
-            FenceBasis = adopting.FenceBasis.Where(node => !present.Contains(node)).ToValueList(),
+            FenceBasis = LastHostRules.BasisAfter(state, adopting.Promises.Keys, adopting.FenceBasis),
         };
         var log = state.Disk == DiskState.Lost && keepThrough == 0 ? new ReplicaLog() : state.Log;
         if (snapshot is not null)

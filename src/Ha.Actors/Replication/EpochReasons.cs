@@ -107,6 +107,8 @@ internal static class EpochReasons
         var required = VoteChecks.Quorum(state);
         return $"No quorum: {votes} of {VoteChecks.Voters(state).Values.Sum()} votes, {required} required. "
             + $"Start ha on {string.Join(required - votes == 1 ? " or " : ", ", away)}, or repair the network. "
+            + (LastHostRules.AcceptsConfirmations(state.Log.Cib)
+                ? "If you have verified that all missing hosts are powered off, see 'ha node confirm-off --help'. " : "")
             + "If the missing hosts are permanently lost, see 'ha cluster recover --help'.";
     }
 

@@ -103,9 +103,9 @@ internal static class FormationChecks
 
     /// <summary>Returns the number of the epoch to propose, which is above all that the participants have
     /// promised.</summary>
-    /// <remarks>If newly started daemons continue with half of the votes, an administrator may have confirmed that the
-    /// other half is off. That half may have formed any number of epochs that these nodes never saw, and its log would
-    /// replace theirs when it returns. A number from the clock makes the log that was in use last win.</remarks>
+    /// <remarks>If newly started daemons continue with half of the votes, or any with less, an administrator may have
+    /// confirmed that the others are off. Those may have formed any number of epochs that these nodes never saw, and
+    /// their log would win when they return. A number from the clock makes the log that was in use last win.</remarks>
     public static long NextEpoch(
         StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> voters,
         ValueList<string> basis)
@@ -113,7 +113,9 @@ internal static class FormationChecks
         const long year2020 = 1_577_836_800;
         var statuses = gathering.Statuses.Values;
         var next = 1 + statuses.Select(status => status.Promised).Append(state.Log.Meta.Promised).Max();
-        return basis.IsEmpty || statuses.Any(status => status.WasActive) || VoteChecks.MayForm(state, voters, [])
+        var hasFenced = statuses.Any(status => status.WasActive) && (VoteChecks.IsAtLeastHalf(
+            state, VoteChecks.Votes(state, voters)) || !LastHostRules.AreOthersConfirmed(state, voters, basis));
+        return basis.IsEmpty || hasFenced || VoteChecks.MayForm(state, voters, [])
             ? next : Math.Max(next, step.Config.WallSeconds(step.Now) - year2020);
     }
 }

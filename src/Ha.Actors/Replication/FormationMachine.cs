@@ -366,7 +366,7 @@ internal static class FormationMachine
             .Concat(gathering.Statuses.Values.Any(status => status.WasActive) && state.Log.Meta.LogEpoch == latest
                 ? VoteChecks.CleanlyLeft(state)
                 : [])
-            .Where(name => !gathering.Statuses.Keys.Any(node => state.NameOf(node) == name))
+            .Where(name => !gathering.Statuses.Keys.Any(node => state.NameOf(node) == LastHostRules.NodeOf(name)))
             .Concat(VoteChecks.StoppedWithoutDisk(state, gathering.Statuses, voters))
             .Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal)

@@ -103,7 +103,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 Propose(propose);
                 break;
             case ReplicaMessage.FenceBasisConfirmed confirmed:
-                Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node, confirmed.LogEpoch));
+                Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node, confirmed.LogEpoch, confirmed.IsManual));
                 break;
             case ReplicaMessage.SetUnloggedFencing or LinkEvent.ProblemsChanged or LinkEvent.SilencesChanged:
                 Observe(message);
@@ -447,6 +447,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         DetectionTime = ports.Link.DetectionTime,
         LogEpoch = state.Log.Meta.LogEpoch,
         PeerProblems = _peerProblems,
+        PeersToAskAbout = LastHostRules.PeersToAskAbout(state),
         Unwritable = UnwritableOf(state),
         WritableSince = state.WritableSince,
         Silences = _silences,

@@ -79,6 +79,12 @@ public sealed record ReplicaView(
     /// <summary>The current problems between this node and its peers, sorted by node.</summary>
     public ValueList<PeerProblem> PeerProblems { get; init; } = [];
 
+    /// <summary>See <see cref="LastHostRules.PeersToAskAbout"/>.</summary>
+    public ValueList<string> PeersToAskAbout { get; init; } = [];
+
+    /// <summary>True if confirming that all other voters are off lets less than half of the votes continue.</summary>
+    public bool AcceptsConfirmations => LastHostRules.AcceptsConfirmations(Cib);
+
     /// <summary>The connected nodes that cannot write their log, which may include this one.</summary>
     public ValueList<string> Unwritable { get; init; } = [];
 
@@ -188,6 +194,9 @@ public abstract record ReplicaMessage
         /// <summary>The <see cref="ReplicaView.LogEpoch"/> when the fencing began. If this node has adopted another
         /// epoch since, the target may have rejoined, and the confirmation is ignored. Null skips the check.</summary>
         public long? LogEpoch { get; init; }
+
+        /// <summary>True if an administrator has confirmed it.</summary>
+        public bool IsManual { get; init; }
     }
 
     /// <summary>Replaces <see cref="ReplicaView.UnloggedFencing"/>.</summary>

@@ -50,7 +50,7 @@ public abstract record ReplicaInput
 
     /// <summary>A node is confirmed to run no resources; see
     /// <see cref="ReplicaMessage.FenceBasisConfirmed"/>.</summary>
-    public sealed record FenceBasisConfirmed(string Node, long? LogEpoch = null) : ReplicaInput;
+    public sealed record FenceBasisConfirmed(string Node, long? LogEpoch = null, bool IsManual = false) : ReplicaInput;
 
     /// <summary>A timer tick, on which timeouts and deadlines are checked.</summary>
     public sealed record TimePassed : ReplicaInput;

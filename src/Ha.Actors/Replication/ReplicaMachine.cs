@@ -60,8 +60,9 @@ public static class ReplicaMachine
             ReplicaInput.FenceBasisConfirmed { LogEpoch: not null } when state.HasHandedOver => state,
             ReplicaInput.FenceBasisConfirmed { LogEpoch: { } epoch } when epoch != state.Log.Meta.LogEpoch =>
                 state.Phase is ReplicaPhase.Gathering stale ? FormationMachine.Gather(step, state, stale.View) : state,
-            ReplicaInput.FenceBasisConfirmed confirmed => UpdateView(
-                step, FormationMachine.OnFenceBasis(step, state, confirmed.Node)),
+            ReplicaInput.FenceBasisConfirmed { IsManual: true, Node: var node } when node != config.Self =>
+                WithFenceBasis(step, state, [node, LastHostRules.MarkOf(node)]),
+            ReplicaInput.FenceBasisConfirmed confirmed => WithFenceBasis(step, state, [confirmed.Node]),
             _ => OnTime(step, state),
         };
         next = DiskFailureRules.Recount(next, now);
@@ -219,9 +220,11 @@ public static class ReplicaMachine
         && status.Log.Epoch >= state.Log.Meta.LogEpoch && !FormationChecks.IsFromOtherCluster(state, status)
         && VoteChecks.Missing(state, view.Members.Select(member => member.NodeId), []) is var missing
         && !missing.IsEmpty && missing.All(status.FenceBasis.Contains)
-            ? UpdateView(
-                step, missing.Aggregate(state, (next, node) => FormationMachine.OnFenceBasis(step, next, node)))
+            ? WithFenceBasis(step, state, status.FenceBasis.Where(one => missing.Contains(LastHostRules.NodeOf(one))))
             : state;
+
+    private static ReplicaState WithFenceBasis(StepContext step, ReplicaState state, IEnumerable<string> entries) =>
+        UpdateView(step, entries.Aggregate(state, (next, entry) => FormationMachine.OnFenceBasis(step, next, entry)));
 
     private static ReplicaState OnMessage(StepContext step, ReplicaState state, ReplicaInput.Received received)
     {

@@ -17,8 +17,9 @@ namespace Ha.Actors.Replication;
 /// <para>Exactly half of the votes suffice if every other voter is fenced or has shut down cleanly. This lets one node
 /// of two continue. An entry in such an epoch needs the acknowledgment of every member, so any later majority still
 /// includes a node that holds it.</para>
-/// <para>Less than half never suffices, and a fenced node's vote is never counted for its peers. The fenced node could
-/// reboot and form a second majority with a node that has a stale log, which would lose committed entries.</para>
+/// <para>A fenced node's vote is never counted for its peers. The fenced node could reboot and form a second majority
+/// with a node that has a stale log, which would lose committed entries. Less than half therefore continues only on an
+/// administrator's word; see <see cref="LastHostRules"/>.</para>
 /// <para>A node that lost its log is a learner, and its promise does not count. It could otherwise complete a majority
 /// that lacks the entries it once acknowledged. The exception is a formation in which every voter has promised and one
 /// still has its log, because no absent node can then hold more.</para>
@@ -90,7 +91,8 @@ internal static class VoteChecks
     {
         state = WithProvenVotes(state);
         var own = Votes(state, nodes);
-        return own >= Quorum(state) || (IsAtLeastHalf(state, own) && Missing(state, nodes, fenceBasis).IsEmpty);
+        return own >= Quorum(state) || (IsAtLeastHalf(state, own)
+            ? Missing(state, nodes, fenceBasis).IsEmpty : LastHostRules.AreOthersConfirmed(state, nodes, fenceBasis));
     }
 
     // A node may hold several changes of votes without knowing that any is committed. A change names the revision that

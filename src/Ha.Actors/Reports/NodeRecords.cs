@@ -1,6 +1,7 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -35,6 +36,7 @@ public static class NodeRecords
         .. OfEveryNode("'ha node patch'", WitnessRules.PatchRequestAttribute),
         .. OfEveryNode("fencing", SbdReport.Attribute),
         .. RecordKind.Attributes("the daemon", Takeover, ClusterTimeZone.Attribute),
+        .. RecordKind.Attributes("the daemon", ThirdPartyReport.Attribute, HolderFinding.Attribute),
     ];
 
     /// <summary>Returns true if a witness may set the attribute. Two such attributes are public, and no

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -9,7 +10,18 @@ namespace Ha.InformationBase.Checks;
 /// <param name="State">One of the constants of <see cref="RemoteChecks"/>.</param>
 /// <param name="Reason">Why the check did not pass.</param>
 /// <param name="Reached">The endpoint's target, if this node has ever reached it.</param>
-public sealed record RemoteResult(string Run, string State, string Reason = "", string Reached = "");
+/// <param name="Stage">Where a check got no answer: <see cref="RemoteChecks.Connect"/> or
+/// <see cref="RemoteChecks.Response"/>. Null for a wrong answer, and from release 1.0.</param>
+/// <param name="FailsAlone">True if the check has kept failing since a time when another node's passed.</param>
+public sealed record RemoteResult(
+    string Run, string State, string Reason = "", string Reached = "",
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? Stage = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool FailsAlone = false)
+{
+    /// <summary>True if the check has failed, or its first attempts have.</summary>
+    [JsonIgnore]
+    public bool IsFailure => State == RemoteChecks.Unreachable || (State == RemoteChecks.Pending && Reason.Length > 0);
+}
 
 /// <summary>A service that runs together with its address.</summary>
 /// <param name="Node">Their node.</param>
@@ -26,6 +38,9 @@ public static class RemoteChecks
     /// <summary>The states of a result. A pending one has a reason if the first attempts have failed.</summary>
     public const string Verified = "verified", Unreachable = "unreachable", NotVerified = "not-verified",
         Pending = "pending";
+
+    /// <summary>The stages of a check.</summary>
+    public const string Connect = "connect", Response = "response";
 
     // Bounds the load on the service and the log entries after a failover.
     private const int MaxCheckers = 3;
@@ -53,12 +68,32 @@ public static class RemoteChecks
     /// service.</summary>
     public static IEnumerable<NodeState> CheckersOf(Cib cib, ServiceEndpoint endpoint, ServiceRun run) =>
         cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true } && node.Name != run.Node
-                && !NodeVersions.LacksLevel(node) && ResourceReadiness.Of(node, endpoint.AddressResource)
-                    is { IsFromLastRun: true } or { IsNotReady: false, IsChanging: false })
+                && !NodeVersions.LacksLevel(node) && !IsCutOff(cib, node)
+                && ResourceReadiness.Of(node, endpoint.AddressResource)
+                    is { IsFromLastRun: true } or { FailsCheck: true } or { IsNotReady: false, IsChanging: false })
             .OrderBy(node => node.Name, StringComparer.Ordinal).Take(MaxCheckers);
 
-    /// <summary>Returns the combined state, and the reason for it. One node that reaches the service
-    /// suffices.</summary>
+    /// <summary>Returns each checking node with its result, which is null until it has one for this run.</summary>
+    public static IEnumerable<(string Node, RemoteResult? Result)> ResultsOf(
+        Cib cib, ServiceEndpoint endpoint, ServiceRun run) =>
+        from node in CheckersOf(cib, endpoint, run)
+        let result = Report.Of(node)?.GetValueOrDefault(endpoint.Resource)
+        select (node.Name, result?.Run == run.Id ? result : null);
+
+    /// <summary>Returns the failed checks of a run, or none if some node reaches the service.</summary>
+    public static List<(string Node, RemoteResult Result)> FailuresOf(Cib cib, ServiceEndpoint endpoint, ServiceRun run)
+    {
+        var results = ResultsOf(cib, endpoint, run).ToList();
+        return results.Exists(one => one.Result?.State == Verified) ? []
+            : [.. results.Where(one => one.Result is { IsFailure: true }).Select(one => (one.Node, one.Result!))];
+    }
+
+    /// <summary>True if any node has published a failed check. It is quicker than <see cref="FailuresOf"/>.</summary>
+    public static bool HasAnyFailure(Cib cib) =>
+        cib.Status.Nodes.Any(node => Report.Of(node)?.Values.Any(result => result.IsFailure) is true);
+
+    /// <summary>Returns the combined state, and the reason for it. One node that reaches the service suffices. A failure
+    /// counts only when the service's own node has looked for clients that are served.</summary>
     public static (string State, string Reason) Of(Cib cib, ServiceEndpoint endpoint)
     {
         if (RunOf(cib, endpoint) is not { } run)
@@ -66,13 +101,38 @@ public static class RemoteChecks
             return (NotVerified, "");
         }
 
+        var ofCheckers = OfCheckers(cib, endpoint, run);
+        if (FailuresOf(cib, endpoint, run) is not [_, ..] failures)
+        {
+            return ofCheckers;
+        }
+
+        // Release 1.0 publishes neither findings nor third parties.
+        var finding = HolderFinding.Of(cib, endpoint, run);
+        if (finding is null && !endpoint.IsBalancer && ThirdPartyReport.Of(cib.Status.Find(run.Node)) is not null)
+        {
+            return (Pending, "");
+        }
+
+        return finding?.Verdict switch
+        {
+            HolderFinding.Serves or HolderFinding.Filtered => (NotVerified, ""),
+            HolderFinding.Fails or HolderFinding.Duplicate => ofCheckers,
+            _ => failures is [{ Result.FailsAlone: true }] ? (NotVerified, "") : ofCheckers,
+        };
+    }
+
+    private static (string State, string Reason) OfCheckers(Cib cib, ServiceEndpoint endpoint, ServiceRun run)
+    {
         string[] precedence = [Verified, Pending, Unreachable];
         var results = (
-            from node in CheckersOf(cib, endpoint, run)
-            let result = Report.Of(node)?.GetValueOrDefault(endpoint.Resource)
-            orderby result?.Run != run.Id
-            select result?.Run == run.Id ? (result.State, $"from {node.Name}: {result.Reason}") : (Pending, "")).ToList();
+            from one in ResultsOf(cib, endpoint, run)
+            orderby one.Result is null
+            select one.Result is { } result ? (result.State, $"from {one.Node}: {result.Reason}") : (Pending, "")).ToList();
         return precedence.SelectMany(state => results.Where(result => result.Item1 == state))
             .FirstOrDefault((NotVerified, ""));
     }
+
+    private static bool IsCutOff(Cib cib, NodeState node) =>
+        ThirdPartyReport.Of(node) is { Answers: false } report && ThirdPartyReport.ReachedBy(cib, report).Any();
 }

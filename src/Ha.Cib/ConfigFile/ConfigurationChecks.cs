@@ -26,6 +26,7 @@ internal static class ConfigurationChecks
         SiteChecks.Check(configuration, diagnostics);
         CheckShutdownLock(configuration, diagnostics);
         LostAfterChecks.Check(configuration, diagnostics);
+        ThirdPartyChecks.Check(configuration, diagnostics);
         if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {

@@ -25,9 +25,13 @@ public static class ReadinessStates
 /// anywhere since.</param>
 /// <param name="SecondCopy">The state of a copy that was started outside the cluster; empty for none.</param>
 /// <param name="Digests">One line "DIGEST NAME" for the unit, its program and each listed file.</param>
+/// <param name="IsFirstTried">True if the address was unreachable here before it was on any other node.</param>
+/// <param name="FailsCheck">True if the problem is this standby's own check of the service, so it keeps checking.</param>
 public sealed record ResourceReadiness(
     string State, string Reason = "", bool IsChanging = false, bool MustLeave = false, bool IsFromLastRun = false,
-    bool IsStillUnreachable = false, string SecondCopy = "", string Digests = "")
+    bool IsStillUnreachable = false, string SecondCopy = "", string Digests = "",
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsFirstTried = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool FailsCheck = false)
 {
     /// <summary>The name of the node attribute.</summary>
     public const string Attribute = "#readiness";

@@ -69,8 +69,10 @@ public static class JsonRecords
 [JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
 [JsonSerializable(typeof(Procedure))]
+[JsonSerializable(typeof(ThirdPartyReport))]
 [JsonSerializable(typeof(WrongDevice))]
 [JsonSerializable(typeof(Dictionary<string, ResourceReadiness>), TypeInfoPropertyName = "Readiness")]
 [JsonSerializable(typeof(Dictionary<string, RemoteResult>), TypeInfoPropertyName = "RemoteResults")]
+[JsonSerializable(typeof(Dictionary<string, HolderFinding>), TypeInfoPropertyName = "HolderFindings")]
 [JsonSerializable(typeof(string[]))]
 internal sealed partial class RecordJson : JsonSerializerContext;

@@ -13,6 +13,14 @@ internal static class ServiceConditions
         "service-unreachable", Severity.Critical, "A service runs, but other nodes cannot reach it at its address.",
         "Check the firewall and the routes of its node.");
 
+    public static readonly ConditionKind CheckFails = new(
+        "remote-check-failing", Severity.Warning, "A node cannot reach a service, although clients may be served.",
+        "Admit the nodes to the service's port, or repair the network of the node that fails.");
+
+    public static readonly ConditionKind AddressConflict = new(
+        "address-conflict", Severity.Warning, "Another machine uses a virtual IP.",
+        "Find the machine by its MAC address, and remove the address there.");
+
     public static readonly ConditionKind NoSpareNode = new(
         "no-spare-node", Severity.Warning, "No other node could take over a service.",
         "Repair the standby that the text names.");
@@ -37,6 +45,8 @@ internal static class ServiceConditions
     [
         .. Unreached(input.Cib),
         .. NotReachedYet(input.Cib),
+        .. Unconfirmed(input.Cib),
+        .. Conflicts(input.Cib),
         .. input.Targets.Values.DistinctBy(one => one.Set).SelectMany(one => OfTargets(input.Cib, one)),
         .. Copies(input.Cib),
     ];
@@ -45,11 +55,60 @@ internal static class ServiceConditions
         from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
         let result = RemoteChecks.Of(cib, endpoint)
         where result.State == RemoteChecks.Unreachable
-        select Unreachable.Of(
-            endpoint.Resource,
-            $"{endpoint.Resource} runs on {RemoteChecks.RunOf(cib, endpoint)!.Node}, but is unreachable {result.Reason}.",
-            $"Check the firewalls and routes for {endpoint.Target}. If only clients may connect there, set check.remote = false.")
+        let run = RemoteChecks.RunOf(cib, endpoint)!
+        let conflict = ConflictOf(cib, endpoint)
+        let text = $"{endpoint.Resource} runs on {run.Node}, but is unreachable {result.Reason}."
+        select (conflict is null
+            ? Unreachable.Of(
+                endpoint.Resource, text,
+                $"Check the firewalls and routes for {endpoint.Target}. If only clients may connect there, set check.remote = false.")
+            : Unreachable.Of(endpoint.Resource, $"{text} {conflict.Text}", conflict.Next) with { Trigger = conflict.Key })
             .CausedBy(ResourceConditions.Down.KeyOf(endpoint.AddressResource));
+
+    // A failed check that another node or the service's own node does not confirm.
+    private static IEnumerable<Condition> Unconfirmed(Cib cib) =>
+        from endpoint in RemoteChecks.HasAnyFailure(cib) ? ServiceEndpoint.AllOf(cib.Configuration).Values : []
+        let run = RemoteChecks.RunOf(cib, endpoint)
+        where run is not null && RemoteChecks.Of(cib, endpoint).State != RemoteChecks.Unreachable
+        from one in RemoteChecks.ResultsOf(cib, endpoint, run)
+        where one.Result is { IsFailure: true }
+        let why = WhyUnconfirmed(run.Node, one.Node, one.Result, HolderFinding.Of(cib, endpoint, run))
+        select CheckFails.Of(
+            endpoint.Resource, $"{one.Node} cannot reach {endpoint.Resource} on {run.Node}: {one.Result.Reason}. {why.Text}",
+            why.Next).CausedBy(Unreachable.KeyOf(endpoint.Resource)) with { Part = one.Node };
+
+    private static (string Text, string Next) WhyUnconfirmed(
+        string holder, string checker, RemoteResult result, HolderFinding? finding)
+    {
+        const string admit = "Admit the nodes to that port in each firewall, or set check.remote = false.";
+        if (result.FailsAlone)
+        {
+            return ($"Another node's check passed meanwhile, so the fault is probably on {checker}.",
+                $"Check the firewall, the MTU and the switch port of {checker}.");
+        }
+
+        return finding?.Verdict switch
+        {
+            HolderFinding.Serves => ("Clients are served, so the service stays.", $"Check the network of {checker}. {admit}"),
+            HolderFinding.Filtered =>
+                ($"{checker} blocks that port too, and no client has failed, so the service stays.", admit),
+            _ => ("It is not known yet whether clients are served.", ""),
+        };
+    }
+
+    private static IEnumerable<Condition> Conflicts(Cib cib) =>
+        from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
+        let conflict = ConflictOf(cib, endpoint)
+        where conflict is not null
+        select conflict.CausedBy(Unreachable.KeyOf(endpoint.Resource));
+
+    private static Condition? ConflictOf(Cib cib, ServiceEndpoint endpoint) =>
+        HolderFinding.Of(cib, endpoint, RemoteChecks.RunOf(cib, endpoint)) is { Verdict: HolderFinding.Duplicate } found
+            ? AddressConflict.Of(
+                endpoint.AddressResource,
+                $"Another machine, with the MAC address {found.Mac}, also uses the IP address {endpoint.Check.Address}.",
+                "Find that machine in your switch's MAC address table, and remove the IP address there.")
+            : null;
 
     // A move or a restart ends an outage only when another node has reached the service.
     private static IEnumerable<Condition> NotReachedYet(Cib cib) =>
@@ -69,7 +128,8 @@ internal static class ServiceConditions
         var causes = set.Needs.Concat(set.Followed).SelectMany(ResourceConditions.KeysOf)
             .Concat(set.Needs.SelectMany(
                 id => targets.Holders.Select(node => BalancerConditions.NoServer.KeyOf(id, node))))
-            .Concat(set.Needs.Select(id => Unreachable.KeyOf(id)));
+            .Concat(set.Needs.Select(id => Unreachable.KeyOf(id)))
+            .Concat(set.Needs.SelectMany(id => targets.Obstacles.Select(one => CheckFails.KeyOf(id, one.Node))));
         var isAlone = targets is { Set.IsClone: false, Holders: [_], Nodes: [], Obstacles: [_, ..] };
         if (isAlone && targets.Obstacles[0] is var first)
         {

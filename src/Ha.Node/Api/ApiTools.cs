@@ -87,7 +87,7 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
                 return new ToolOutcome.Fail(ExitCode.NotPermitted, refusal);
             }
 
-            var (wanted, end) = await CommitAll(context, change);
+            var (wanted, end) = await CommitAll(context, change, isAgent: toolContext.Resource is not null);
             if (end is not ToolOutcome.Fail || !AgentTools.IsRevisionConflict(wanted, node.View.Cib.Revision)
                 || tries == AgentTools.MaxAttempts)
             {
@@ -110,11 +110,14 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
     }
 
     // Returns the first change that fails, or else the last one.
-    private async Task<(CibChange Change, ToolOutcome End)> CommitAll(HttpContext context, ToolOutcome.Change step)
+    private async Task<(CibChange Change, ToolOutcome End)> CommitAll(
+        HttpContext context, ToolOutcome.Change step, bool isAgent)
     {
         foreach (var change in step.All)
         {
-            var end = await Commit(change, ApiServer.PrincipalOf(context), context.RequestAborted);
+            var principal = ApiServer.PrincipalOf(context);
+            var end = (isAgent ? pending.AnswerAtOnce(change, principal) : null)
+                ?? await Commit(change, principal, context.RequestAborted);
             if (end is ToolOutcome.Fail)
             {
                 return (change, end);

@@ -1,4 +1,7 @@
 using Ha.Actors.Replication;
+using Ha.Api;
+using Ha.Api.CrmTools;
+using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
@@ -7,10 +10,52 @@ namespace Ha.Node.Api;
 /// <summary>Buffers node attributes that agents set while this node has no quorum. Nothing can be committed then, and
 /// an agent that is stopping a service must not block. Local queries see the buffered values, which are committed once
 /// the node is in an active epoch again.</summary>
+/// <remarks>An agent also writes cluster options and other nodes' attributes, for example that a standby is no longer in
+/// sync. It would then acknowledge writes alone, although the other nodes have not learned that. Such a call therefore
+/// fails, until this node is stopping its resources. It then succeeds, and the value is never committed.</remarks>
 internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
 {
     private readonly Lock _lock = new();
     private ValueList<PendingChange> _pending = [];
+
+    // The last value of each foreign attribute and cluster option, and the commit index until which they hold.
+    private (ValueMap<CibChange> Changes, long Index) _localOnly;
+
+    private bool IsWithoutQuorum => node.View is { IsActive: false } view
+        && (!node.Local.StopsBegun.IsEmpty || !HealthRules.IsQuorate(view, node.Local));
+
+    /// <summary>Returns the outcome of an agent's write that must not wait for the cluster, and otherwise null.</summary>
+    public ToolOutcome? AnswerAtOnce(CibChange change, string principal)
+    {
+        var key = change switch
+        {
+            CibChange.SetAttribute set => $"{set.Node} {set.Name} {set.IsPermanent}",
+            CibChange.SetProperty set => set.Name,
+            _ => null,
+        };
+        if (key is null || !IsWithoutQuorum)
+        {
+            return null;
+        }
+
+        if (change is CibChange.SetAttribute own && own.Node == node.View.Self)
+        {
+            Add(own, principal);
+            return new ToolOutcome.Print("");
+        }
+
+        if (node.Local.StopsBegun.IsEmpty)
+        {
+            return new ToolOutcome.Fail(ExitCode.Failed, $"{node.View.Self} has no quorum, so it can set only its own attributes.");
+        }
+
+        lock (_lock)
+        {
+            _localOnly = (LocalOnly().SetItem(key, change), node.View.CommitIndex);
+        }
+
+        return new ToolOutcome.Print("");
+    }
 
     /// <summary>True if the change must be buffered: it sets an attribute of this node, and either there is no quorum
     /// or an older value is still buffered. In the second case, bypassing the buffer would let the older value be
@@ -32,9 +77,12 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
     {
         lock (_lock)
         {
-            return _pending.Aggregate(cib, (changed, one) => CibChanges.Apply(changed, one.Set).Cib);
+            return LocalOnly().Values.Concat(_pending.Select(one => one.Set))
+                .Aggregate(cib, (changed, one) => CibChanges.Apply(changed, one).Cib);
         }
     }
+
+    private ValueMap<CibChange> LocalOnly() => _localOnly.Index == node.View.CommitIndex ? _localOnly.Changes : default;
 
     /// <summary>Buffers a change, replacing any buffered value of the same attribute.</summary>
     public void Add(CibChange.SetAttribute set, string principal)

@@ -33,6 +33,7 @@ using Ha.Resources.Agents.Vip;
 using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
+using Ha.Resources.Network;
 using Ha.Resources.Readiness;
 
 namespace Ha.Node.Hosting;
@@ -308,6 +309,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             InheritsResources = started.MayRunAny,
             Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
+            Network = new HostNetwork(() => _link.RingAddresses),
             IsSendingAlerts = () => _alerts.IsFlushing,
         };
     }

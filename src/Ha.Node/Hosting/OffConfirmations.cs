@@ -19,8 +19,11 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
     // The confirmations that did not restore quorum, with their principals. They are logged once quorum returns.
     private readonly ConcurrentQueue<(CibChange.ConfirmOff Change, string Principal)> _unloggedConfirmations = new();
 
-    // True from a confirmation before this daemon's first epoch until that epoch starts.
+    // True from a confirmation in a minority, or before this daemon's first epoch, until the next epoch starts.
     private volatile bool _mayHaveOutdatedLog;
+
+    // The peers whose power status this daemon has asked for since its last epoch.
+    private ValueList<string> _askedAbout;
 
     private ReplicaView View => gateway.View;
 
@@ -42,15 +45,22 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
     {
         var view = View;
         _confirmedAt[node] = view.CommitIndex;
-        _mayHaveOutdatedLog |= !gateway.Local.WasActive;
-        tellReplica(new ReplicaMessage.FenceBasisConfirmed(node));
+        var isMinority = NodeExplanations.IsInMinority(view);
+        _mayHaveOutdatedLog |= !gateway.Local.WasActive || isMinority;
+        tellReplica(new ReplicaMessage.FenceBasisConfirmed(node) { IsManual = true });
+        if (isMinority && !view.AcceptsConfirmations)
+        {
+            return $"Your confirmation that {node} is powered off is stored on this node, but less than half of the votes cannot continue with watchdog fencing. "
+                + "Start ha on the missing hosts, or see 'ha cluster recover --help'.";
+        }
+
+        bool MayBeRunning(string name) => view.Cib.Status.Find(name) is { Expected: "member" }
+            && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded);
         var others = view.Cib.Configuration.Nodes.Where(one => one.Votes > 0).Select(one => one.Name)
             .Where(name => !NodeExplanations.IsConnected(view, name)
-                && _confirmedAt.GetValueOrDefault(name, -1) != view.CommitIndex
-                && view.Cib.Status.Find(name) is { Expected: "member" }
-                && !view.UnloggedFencing.Any(one => one.Target == name && one.State == FencingState.Succeeded))
+                && _confirmedAt.GetValueOrDefault(name, -1) != view.CommitIndex && (isMinority || MayBeRunning(name)))
             .ToList();
-        return others.Count == 0 || NodeExplanations.SpareVotes(view) != 0 ? null
+        return others.Count == 0 || NodeExplanations.SpareVotes(view) > 0 ? null
             : $"Your confirmation that {node} is powered off is stored on this node, but to regain quorum you must also confirm the power-off of {string.Join(", ", others)}. "
                 + $"If you have verified that {others[0]} is powered off, run 'ha node confirm-off {others[0]}' on this node."
                 + (others.Count > 1 ? $" Then verify and confirm {string.Join(", ", others.Skip(1))} in the same way." : "");
@@ -92,13 +102,16 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
     // the log, because a promotion needs the results of probes first.
     public void MarkOutdatedRecords()
     {
-        if (!_mayHaveOutdatedLog || !View.IsActive)
+        if (View.Epoch is not EpochState.Active active)
         {
+            _askedAbout = [.. _askedAbout.Union(View.PeersToAskAbout)];
             return;
         }
 
-        _mayHaveOutdatedLog = false;
-        foreach (var database in DatabaseView.All(View.Cib).Where(one => one.Record is not null))
+        // A peer that is off may have been started alone by an administrator before.
+        var isOutdated = _mayHaveOutdatedLog || _askedAbout.Any(peer => !active.Members.Contains(peer));
+        (_mayHaveOutdatedLog, _askedAbout) = (false, []);
+        foreach (var database in isOutdated ? DatabaseView.All(View.Cib).Where(one => one.Record is not null) : [])
         {
             var change = new CibChange.SetProperty(
                 DatabaseNames.Of(database.Type, DatabaseNames.Outdated, database.Id),

@@ -26,6 +26,9 @@ public readonly record struct ProbeResult(string Failure, bool IsUnreachable = f
     /// <summary>True if the service has answered, but rejected the request. The check may be what is wrong.</summary>
     public bool IsDoubtful { get; init; }
 
+    /// <summary>The <see cref="RemoteResult.Stage"/> at which a network check got no answer; null otherwise.</summary>
+    public string? Stage { get; init; }
+
     /// <summary>True if the check has passed.</summary>
     public bool IsGood => Failure.Length == 0;
 }
@@ -63,15 +66,21 @@ internal static class NetworkProbe
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             return isConnected
-                ? new($"{target} sent no HTTP response within {HoconUnits.Show(timeout)}")
-                : new($"the connection to {target} timed out after {HoconUnits.Show(timeout)}", IsUnreachable: true);
+                ? new($"{target} sent no HTTP response within {HoconUnits.Show(timeout)}") { Stage = RemoteChecks.Response }
+                : new($"the connection to {target} timed out after {HoconUnits.Show(timeout)}", IsUnreachable: true)
+                {
+                    Stage = RemoteChecks.Connect,
+                };
         }
         catch (SocketException e) when (!isConnected)
         {
             return new(
                 $"cannot connect to {target} ({new SocketException((int)e.SocketErrorCode).Message})",
                 e.SocketErrorCode is SocketError.HostUnreachable or SocketError.NetworkUnreachable
-                    or SocketError.TimedOut);
+                    or SocketError.TimedOut)
+            {
+                Stage = RemoteChecks.Connect,
+            };
         }
         catch (Exception e) when (e is AuthenticationException or ArgumentException)
         {

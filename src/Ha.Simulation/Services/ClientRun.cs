@@ -30,6 +30,7 @@ public sealed class ClientRun : IDisposable
             + Draw("", "rsc-defaults { resource-stickiness = 100, migration-threshold = 3, failure-timeout = 10m }\n")
             + Draw("", Preference($"n{_random.Next(nodes) + 1}"));
         _scene = new ServiceScene(seed, nodes, _file, Draw(0, 1, 8));
+        Service.HasClients = Draw(true, true, false);
     }
 
     /// <summary>The simulated cluster.</summary>
@@ -54,7 +55,7 @@ public sealed class ClientRun : IDisposable
         }
 
         _scene.Wait(Draw(1, 11, 22, 22));
-        if (!broken.Contains(holder) || _fault is ServiceFault.MissingProgram or ServiceFault.BrokenCheck)
+        if (MustStay(broken, holder))
         {
             _scene.Expect("S61: a service that served its clients was restarted", 0, () => Service.Starts.Count == starts);
         }
@@ -62,8 +63,11 @@ public sealed class ClientRun : IDisposable
         var isDisturbed = Disturb(Draw([.. hosts]));
         _scene.Wait(5);
 
-        // A service that only other nodes cannot reach moves once, which may not be to the host that works.
-        if (broken.Count < hosts.Count && (_fault != ServiceFault.Firewall || (broken.Count == 1 && !isDisturbed)))
+        // A service that only other nodes cannot reach tries three hosts, which may not include one that works. A host
+        // with a small MTU cannot check another.
+        var showsOnlyRemotely = _fault is ServiceFault.Firewall or ServiceFault.SmallMtu;
+        var mostBroken = _fault == ServiceFault.Firewall ? 2 : 1;
+        if (broken.Count < hosts.Count && (!showsOnlyRemotely || (broken.Count <= mostBroken && !isDisturbed)))
         {
             _scene.Expect("L20: clients are not served, although a node is ready,", 60 + (30 * broken.Count), () => Service.ServesClients);
         }
@@ -83,6 +87,15 @@ public sealed class ClientRun : IDisposable
 
     private static string Preference(string node) =>
         $"constraints.location.home {{ rsc = vip, node = {node}, score = 500 }}\n";
+
+    // Without clients, a failed check of the only standby looks like a fault of the holder.
+    private bool MustStay(ValueList<string> broken, string holder) => _fault switch
+    {
+        ServiceFault.MissingProgram or ServiceFault.BrokenCheck => true,
+        ServiceFault.AdmitsOnlyClients => Service.HasClients || !broken.Contains(holder),
+        ServiceFault.SmallMtu => !broken.Contains(holder) && (Service.HasClients || broken.Count + 1 < _scene.Hosts.Count),
+        _ => !broken.Contains(holder),
+    };
 
     private T Draw<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 
@@ -123,7 +136,8 @@ public sealed class ClientRun : IDisposable
         {
             ServiceFault.Errors => nodes + 1,
             ServiceFault.NoExport => nodes - 1,
-            ServiceFault.Firewall => 1,
+            ServiceFault.Firewall or ServiceFault.SmallMtu => Math.Min(nodes, 3),
+            ServiceFault.AdmitsOnlyClients => Service.HasClients ? 0 : Math.Min(nodes, 3),
             _ => 0,
         };
         _scene.Expect($"S62: the service has moved {_scene.Moves} times", 0, () => _scene.Moves <= limit);

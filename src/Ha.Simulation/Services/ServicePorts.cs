@@ -50,11 +50,19 @@ internal sealed class ServicePorts(
 
     public async Task<ProbeResult> Check(string resource, ServiceCheck check, bool isRemote)
     {
-        var passes = isRemote ? service.ServesClients : service.AnswersOn(host.Name);
-        var isSilent = !passes && service.Has(service.Holder ?? "", ServiceFault.Hang, ServiceFault.Firewall);
+        var holder = service.Holder ?? "";
+        var isBlocked = isRemote && service.Has(holder, ServiceFault.Firewall, ServiceFault.AdmitsOnlyClients);
+        var isStalled = service.Has(holder, ServiceFault.Hang)
+            || (isRemote && (Has(ServiceFault.SmallMtu) || service.Has(holder, ServiceFault.SmallMtu)));
+        var passes = isRemote ? service.ServesClients && !isBlocked && !isStalled : service.AnswersOn(host.Name);
+        var isSilent = !passes && (isBlocked || isStalled);
         await cluster.Scheduler.Delay(isSilent ? check.Timeout : s_latency, CancellationToken.None);
         return Has(ServiceFault.BrokenCheck) ? new("no script") { IsNotRun = true }
-            : passes && service.RejectsCheck ? new("status 401") { IsDoubtful = true } : new(passes ? "" : "no answer");
+            : passes && service.RejectsCheck ? new("status 401") { IsDoubtful = true }
+            : new(passes ? "" : "no answer")
+            {
+                Stage = !isSilent ? null : isBlocked ? RemoteChecks.Connect : RemoteChecks.Response,
+            };
     }
 
     public Task<Observation> Observe(Primitive primitive, Configuration configuration) =>

@@ -39,7 +39,7 @@ internal sealed class ServiceScene : IDisposable
         Cluster.AdjustPorts = (host, ports) =>
         {
             var own = new ServicePorts(Cluster, Service, host, ports.Agents);
-            return ports with { Agents = own, Probes = own };
+            return ports with { Agents = own, Probes = own, Network = new ServiceNetwork(Cluster, Service, host) };
         };
         Hosts.ToList().ForEach(Cluster.Boot);
         Expect("L2: no first epoch", 60, () => Cluster.Hosts.All(host => host.View is { IsActive: true }));

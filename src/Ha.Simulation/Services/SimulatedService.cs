@@ -26,6 +26,12 @@ public enum ServiceFault
 
     /// <summary>The balancer reaches none of its servers.</summary>
     NoServers,
+
+    /// <summary>Requests from other nodes are dropped, and those from clients are not.</summary>
+    AdmitsOnlyClients,
+
+    /// <summary>The host's switch port drops large packets, so its answers and its checks of others stall.</summary>
+    SmallMtu,
 }
 
 /// <summary>The ground truth about one service with the address <c>vip</c>: whether a client would be served.</summary>
@@ -41,6 +47,12 @@ internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp
     /// <summary>True if the application works, but answers the check with a status such as 401.</summary>
     public bool RejectsCheck { get; set; }
 
+    /// <summary>True if clients send requests all the time.</summary>
+    public bool HasClients { get; set; } = true;
+
+    /// <summary>True if another machine gets the packets for the address.</summary>
+    public bool HasDuplicateAddress { get; set; }
+
     /// <summary>The time from a start until the application answers.</summary>
     public TimeSpan WarmUp { get; set; } = warmUp;
 
@@ -49,8 +61,8 @@ internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp
 
     public string? Holder => cluster.World.WhereIs(Address) is [var only] ? only : null;
 
-    public bool ServesClients => Holder is { } host && AnswersOn(host)
-        && !Has(host, ServiceFault.Firewall, ServiceFault.NoSession, ServiceFault.NoExport);
+    public bool ServesClients => Holder is { } host && AnswersOn(host) && !HasDuplicateAddress
+        && !Has(host, ServiceFault.Firewall, ServiceFault.NoSession, ServiceFault.NoExport, ServiceFault.SmallMtu);
 
     public bool Has(string host, params ServiceFault[] any) =>
         Array.Exists(any, one => Faults.ContainsKey((host, one)));

@@ -74,6 +74,9 @@ public sealed class ConditionTests
         {
             More = "resources.web.check.tcp = 80",
         },
+        ["remote-check-failing/web/n1"] = Found(HolderFinding.Serves),
+        ["address-conflict/vip"] = Found(HolderFinding.Duplicate),
+        ["third-party-unreachable/n3"] = new(world => Ping(world, answersLast: false), world => Ping(world, answersLast: true)),
         ["agent-warning/vip/n3"] = Attribute("vip-note-vip", "no BGP session"),
         ["database-role-unknown/db/n1"] = new(StartDatabase, world => world.Do("meta dbs target-role Stopped; settle")),
         ["database-asynchronous/db"] = File(Database + "resources.db.params { synchronous = \"off\", max_loss = 1000 }"),
@@ -189,6 +192,26 @@ public sealed class ConditionTests
             status.Resources.SelectMany(StatusView.WithMembers),
             row => Assert.Equal(StatusView.WithMembers(row).Any(one => named.Contains(one.Id)), row.Down));
     }
+
+    private static Case Found(string verdict)
+    {
+        static void Publish(HealthWorld world, string state, string verdict)
+        {
+            Reach(world, state);
+            var run = RemoteChecks.RunOf(world.Cib, ServiceEndpoint.AllOf(world.Cib.Configuration)["web"])!;
+            world.Apply(HolderFinding.Report.Store(run.Node, ValueMap<HolderFinding>.Empty.SetItem("web", new(run.Id, verdict))));
+        }
+
+        return new(world => Publish(world, "unreachable", verdict), world => Publish(world, "verified", HolderFinding.Nothing))
+        {
+            More = "resources.web.check.tcp = 80",
+        };
+    }
+
+    private static void Ping(HealthWorld world, bool answersLast) => Array.ForEach(["n1", "n3"], node => world.Apply(
+        new CibChange.SetAttribute(
+            node, ThirdPartyReport.Attribute,
+            new ThirdPartyReport([], ["10.0.0.1"], node == "n1" || answersLast, []).ToText(), IsPermanent: false, "")));
 
     private static Case Readiness(ResourceReadiness entry) => Attribute(
         ResourceReadiness.Attribute, ResourceReadiness.Report.Store(

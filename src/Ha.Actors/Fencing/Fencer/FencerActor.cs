@@ -2,7 +2,9 @@ using Akka.Actor;
 using Akka.Event;
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.Actors.Runtime;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 
 namespace Ha.Actors.Fencing.Fencer;
@@ -75,6 +77,12 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
                 break;
             case FencerEffect.AskPower ask:
                 power.Tell(ask.Question);
+                break;
+            case FencerEffect.AskThirdParties ask:
+                Context.Run(
+                    () => ThirdParties.AnyAnswers(ports.Network!, ask.Cib, ask.Addresses),
+                    answers => new FencerInput.ThirdPartiesAnswered(answers ? Reach.Yes : Reach.No),
+                    _ => new FencerInput.ThirdPartiesAnswered(Reach.Unknown));
                 break;
             case FencerEffect.StopEverything stop:
                 executor.Tell(new ExecutorMessage.StopEverything(stop.Reason));

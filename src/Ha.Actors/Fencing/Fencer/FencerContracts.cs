@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 
 namespace Ha.Actors.Fencing.Fencer;
@@ -22,6 +23,8 @@ internal abstract record FencerInput
     public sealed record AgentEnded(string Target, FenceResult Result) : FencerInput;
 
     public sealed record PowerAnswered(PowerQuestion Question, string OffBy) : FencerInput;
+
+    public sealed record ThirdPartiesAnswered(Reach Reach) : FencerInput;
 
     // Timers. One that names a job has no effect if the target has another job by then.
     public sealed record AttemptDue(string Target, string JobId) : FencerInput;
@@ -52,6 +55,8 @@ internal abstract record FencerEffect
     public sealed record ToReplica(ReplicaMessage Message) : FencerEffect;
 
     public sealed record AskPower(PowerQuestion Question) : FencerEffect;
+
+    public sealed record AskThirdParties(Cib Cib, ValueList<string> Addresses) : FencerEffect;
 
     public sealed record StopEverything(string Reason) : FencerEffect;
 

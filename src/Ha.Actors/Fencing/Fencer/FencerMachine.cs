@@ -41,8 +41,17 @@ internal static class FencerMachine
             case FencerInput.AgentEnded ended:
                 OnAgentEnded(step, ended.Target, ended.Result);
                 break;
+            case FencerInput.PowerAnswered { Question.Id: AbsentPeers.QuestionId } answer:
+                AbsentPeers.OnAnswer(step, answer);
+                break;
+            case FencerInput.PowerQuestionDue { Question.Id: AbsentPeers.QuestionId } due:
+                AbsentPeers.Ask(step, due.Question.Target);
+                break;
             case FencerInput.PowerAnswered answer:
                 FormationFencing.OnPowerAnswer(step, answer);
+                break;
+            case FencerInput.ThirdPartiesAnswered answer:
+                FormationFencing.OnThirdPartiesAnswer(step, answer.Reach);
                 break;
             case FencerInput.PowerQuestionDue due:
                 FormationFencing.AskPower(step, due.Question);
@@ -75,6 +84,7 @@ internal static class FencerMachine
         RequestedFencing.CancelWithdrawn(step);
         RequestedFencing.BeginPending(step);
         RequestedFencing.StopIfTarget(step, changed);
+        AbsentPeers.AskAboutNew(step);
     }
 
     private static void OnAnswered(FencerStep step, CibChange change, ChangeOutcome outcome)

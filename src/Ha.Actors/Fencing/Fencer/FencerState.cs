@@ -17,6 +17,9 @@ internal sealed record FencerState
     /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
     public ValueList<string> Needed { get; init; } = [];
 
+    /// <summary>True while the fencing of <see cref="Needed"/> waits for the third parties to answer.</summary>
+    public bool IsAskingThirdParties { get; init; }
+
     /// <summary>The results that are not in the log yet, by request ID. Invariant: a request listed here is not
     /// executed again.</summary>
     public ValueMap<CibChange.RecordFencing> Results { get; init; }
@@ -61,6 +64,9 @@ internal sealed record TargetState
     /// <summary>The last reboot that this daemon has worked on. It is finished unless
     /// <see cref="IsSwitchingOn"/>.</summary>
     public PendingPowerOn? PowerOnRecord { get; init; }
+
+    /// <summary>True while <see cref="AbsentPeers"/> waits for a device's answer, or for the time to ask again.</summary>
+    public bool IsAskedAbout { get; init; }
 
     public bool IsIdle => Job is null && Agent is null;
 

@@ -27,6 +27,9 @@ internal sealed record FencingJob(string Id, FencingRecord Record, bool IsForEpo
     /// <summary>True if another node of this half fences the target first.</summary>
     public bool IsBackup { get; init; }
 
+    /// <summary>True if none of this node's third parties has answered.</summary>
+    public bool IsCutOff { get; init; }
+
     /// <summary>The cluster time at which the first attempt to form an epoch by fencing was scheduled.</summary>
     public long RaceBegan { get; init; }
 

@@ -1,5 +1,7 @@
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Actors.Fencing.Fencer;
@@ -27,10 +29,23 @@ internal static class FormationFencing
             return;
         }
 
-        foreach (var target in step.State.Needed.Where(target => step[target].IsIdle))
+        // A host that is off cannot race.
+        var mayRace = IdleTargets(step).Exists(target => step.View.SilenceOf(target).ReportedOffBy.Length == 0);
+        if (!mayRace || ThirdPartyRules.ForRace(step.Cib, step.Self) is not [_, ..] addresses)
         {
-            Begin(step, target);
+            IdleTargets(step).ForEach(target => Begin(step, target, Reach.Unknown));
         }
+        else if (!step.State.IsAskingThirdParties)
+        {
+            step.State = step.State with { IsAskingThirdParties = true };
+            step.Effects.Add(new FencerEffect.AskThirdParties(step.Cib, addresses));
+        }
+    }
+
+    public static void OnThirdPartiesAnswer(FencerStep step, Reach reach)
+    {
+        step.State = step.State with { IsAskingThirdParties = false };
+        IdleTargets(step).ForEach(target => Begin(step, target, reach));
     }
 
     public static void CancelNeedless(FencerStep step)
@@ -89,7 +104,10 @@ internal static class FormationFencing
         step.Send(new ReplicaMessage.FenceBasisConfirmed(target) { LogEpoch = logEpoch });
     }
 
-    private static void Begin(FencerStep step, string target)
+    private static List<string> IdleTargets(FencerStep step) =>
+        [.. step.State.Needed.Where(target => step[target].IsIdle)];
+
+    private static void Begin(FencerStep step, string target, Reach reach)
     {
         var (view, action) = (step.View, ActionOf(step.Cib.Configuration));
         if (CanceledJobs.IsLostByLateHit(step, target, action))
@@ -111,13 +129,16 @@ internal static class FormationFencing
         var priorityDelay = FencingFacts.PriorityDelay(step.Cib, view.LinkMembers, target, step.ClusterTime);
         var backupDelay = FenceRaceRules.BackupDelay(view, target);
         var offBy = view.SilenceOf(target).ReportedOffBy;
-        var delay = priorityDelay
-            ?? (offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, step.Context.HasCarrier()));
+        var hasCarrier = reach != Reach.Unknown || step.Context.HasCarrier();
+        var delay = priorityDelay ?? (offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, hasCarrier));
+        var isCutOff = reach == Reach.No && offBy.Length == 0;
+        delay += isCutOff ? FenceRaceRules.CutOffDelay(view, target) : TimeSpan.Zero;
         var job = new FencingJob(NewJobId(step), request, IsForEpoch: true, Plan(step, request, offBy))
         {
             WasAbsent = !view.LinkMembers.Contains(target),
             IsInRace = priorityDelay is null && backupDelay == TimeSpan.Zero,
             IsBackup = backupDelay > TimeSpan.Zero,
+            IsCutOff = isCutOff,
             RaceBegan = step.ClusterTime,
         };
         FencingJobs.Start(step, job, delay + backupDelay);

@@ -99,7 +99,8 @@ internal static class NodeCommands
         var name = Arguments.Name("node", "The node that you have verified to be powered off");
         var flags = new ChangeFlags();
         var command = new Command(
-            "confirm-off", "Confirm that an unreachable node is powered off, so that its resources fail over. If the node is still running, data can be corrupted")
+            "confirm-off", "Confirm that an unreachable node is powered off, so that its resources fail over. Without quorum, confirm each missing node. "
+                + "If a node is still running, data can be corrupted")
         {
             name,
         };
@@ -107,7 +108,8 @@ internal static class NodeCommands
         command.SetAction((parsed, cancel) =>
         {
             var node = parsed.GetRequiredValue(name);
-            return Confirm(parsed, flags, $"You are confirming that {node} is powered off. If it is still running, data can be corrupted.")
+            return Confirm(parsed, flags, $"You are confirming that {node} is powered off. If it is still running, data can be corrupted. "
+                    + "If this node has no quorum, changes that only the missing nodes have are lost.")
                 ?? ChangeRun.Submit(
                     parsed, flags, cancel, named: null,
                     cib => NameLookup.UnknownNode(cib, node),

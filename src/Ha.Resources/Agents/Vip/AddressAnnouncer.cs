@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Ha.Resources.Network;
 
 namespace Ha.Resources.Agents.Vip;
 
@@ -43,25 +43,6 @@ internal static class AddressAnnouncer
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
             // The link may be down, or the address may have been removed again.
-        }
-    }
-
-    /// <summary>A link-layer socket address (sockaddr_ll). Source: packet(7).</summary>
-    private sealed class PacketAddress(ushort type, int device, byte[] mac) : EndPoint
-    {
-        private const int Bytes = 20;
-
-        public override AddressFamily AddressFamily => AddressFamily.Packet;
-
-        public override SocketAddress Serialize()
-        {
-            var address = new SocketAddress(AddressFamily.Packet, Bytes);
-            var span = address.Buffer.Span;
-            BinaryPrimitives.WriteUInt16BigEndian(span[2..], type);
-            BinaryPrimitives.WriteInt32LittleEndian(span[4..], device);
-            span[11] = (byte)mac.Length;
-            mac.CopyTo(span[12..]);
-            return address;
         }
     }
 }

@@ -66,6 +66,46 @@ internal static class AnnouncementCodec
         return frame;
     }
 
+    /// <summary>Builds the question whether another host has the address. It has no sender address, so it changes no
+    /// host's cache. Sources: RFC 5227, section 2.1.1, and RFC 4862, section 5.4.2.</summary>
+    public static byte[] Probe(IPAddress address, PhysicalAddress mac)
+    {
+        var target = address.GetAddressBytes();
+        if (target.Length == 4)
+        {
+            var request = GratuitousArp(address, mac);
+            request.AsSpan(EthernetBytes + 14, 4).Clear();
+            return request;
+        }
+
+        // A solicitation differs from an advertisement in its type and its addresses, and has no flag and no option.
+        const int solicitationBytes = 24;
+        var frame = NeighbourAdvertisement(address, mac)[..(EthernetBytes + Ipv6HeaderBytes + solicitationBytes)];
+        byte[] group = [0xff, .. target[^3..]];
+        group.CopyTo(frame, 2);
+        var header = frame.AsSpan(EthernetBytes);
+        BinaryPrimitives.WriteUInt16BigEndian(header[4..], solicitationBytes);
+        header[8..24].Clear();
+        header[35] = 1;
+        group.CopyTo(header[36..]);
+        var message = header[Ipv6HeaderBytes..];
+        message[..8].Clear();
+        message[0] = 135;
+        BinaryPrimitives.WriteUInt16BigEndian(message[2..], Checksum(header[8..40], message));
+        return frame;
+    }
+
+    /// <summary>Returns the sender of an ARP frame or a neighbor advertisement that claims the address, and null for
+    /// any other frame. Never throws.</summary>
+    public static PhysicalAddress? ClaimOf(ReadOnlySpan<byte> frame, IPAddress address)
+    {
+        var claimed = address.GetAddressBytes();
+        var (type, at) = claimed.Length == 4 ? (ArpType, EthernetBytes + 14) : (Ipv6Type, EthernetBytes + Ipv6HeaderBytes + 8);
+        var isClaim = frame.Length >= at + claimed.Length && BinaryPrimitives.ReadUInt16BigEndian(frame[12..]) == type
+            && (type == ArpType || frame[at - 8] == 136) && frame.Slice(at, claimed.Length).SequenceEqual(claimed);
+        return isClaim ? new PhysicalAddress(frame.Slice(6, 6).ToArray()) : null;
+    }
+
     /// <summary>Decodes a gratuitous ARP or a neighbor advertisement from an untrusted frame.</summary>
     /// <returns>False, with an error message, for any other or malformed frame. Never throws.</returns>
     public static bool TryDecode(

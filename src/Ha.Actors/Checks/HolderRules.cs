@@ -1,0 +1,82 @@
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Resources.Network;
+
+namespace Ha.Actors.Checks;
+
+/// <summary>What a service's own node has observed after other nodes' checks failed.</summary>
+/// <param name="Clients">Its clients' traffic.</param>
+/// <param name="PassesOwnCheck">True if the check passes on the node itself.</param>
+/// <param name="AreCheckersFiltered">True if the failing nodes drop connections to the port too.</param>
+internal sealed record HolderEvidence(ClientActivity Clients, bool PassesOwnCheck, bool AreCheckersFiltered);
+
+/// <summary>Decides whether a service's own node confirms another node's failed check. Pure functions.</summary>
+/// <remarks>A failed check is evidence about two nodes and the path between them. Served clients outweigh it only if
+/// they have got further than the check: they connect where it cannot, or get large answers where it stalls. A wrong
+/// answer to the check always counts, because clients may get the same.</remarks>
+internal static class HolderRules
+{
+    // Port scans and banned clients fail all the time, and a site may have few real ones.
+    private const int MaxMisses = 3;
+
+    /// <summary>Returns the services that this node runs and must observe.</summary>
+    public static IEnumerable<(ServiceEndpoint Endpoint, ServiceRun Run)> ToObserve(Cib cib, string self) =>
+        from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
+        where !endpoint.IsBalancer && ActivityChecks.On(cib.Status.Find(self), endpoint.Resource) != Activity.Stopped
+        let run = RemoteChecks.RunOf(cib, endpoint)
+        where run?.Node == self && (RemoteChecks.FailuresOf(cib, endpoint, run).Count > 0
+            || HolderFinding.Of(cib, endpoint, run) is { Verdict: HolderFinding.Duplicate })
+        select (endpoint, run);
+
+    /// <summary>Returns the next finding about a run.</summary>
+    public static HolderFinding Conclude(Cib cib, ServiceEndpoint endpoint, ServiceRun run, HolderEvidence evidence)
+    {
+        if (evidence.Clients.OtherMac.Length > 0)
+        {
+            return new(run.Id, HolderFinding.Duplicate, evidence.Clients.OtherMac);
+        }
+
+        if (!evidence.PassesOwnCheck)
+        {
+            return new(run.Id, HolderFinding.Fails);
+        }
+
+        var stages = RemoteChecks.FailuresOf(cib, endpoint, run).ConvertAll(one => one.Result.Stage);
+        if (stages.Contains(null))
+        {
+            return new(run.Id, HolderFinding.Nothing);
+        }
+
+        if (stages.Contains(RemoteChecks.Response) ? evidence.Clients.IsServedInFull : evidence.Clients.IsServed)
+        {
+            return new(run.Id, HolderFinding.Serves);
+        }
+
+        var reach = ThirdPartyReport.ReachOf(cib, run.Node);
+        if (reach != Reach.No && HolderFinding.Of(cib, endpoint, run) is { Verdict: HolderFinding.Serves } last
+            && last.Misses < MaxMisses)
+        {
+            return evidence.Clients.IsRefused ? last with { Misses = last.Misses + 1 } : last;
+        }
+
+        if (evidence.Clients.IsRefused || reach == Reach.No)
+        {
+            return new(run.Id, HolderFinding.Fails);
+        }
+
+        // Without a third party's answer, this node may be the one that receives nothing.
+        var isFiltered = evidence.AreCheckersFiltered && reach == Reach.Yes;
+        return new(run.Id, isFiltered ? HolderFinding.Filtered : HolderFinding.Nothing);
+    }
+
+    /// <summary>Returns an address of each node whose check cannot connect, or none if a check got further or an address
+    /// is unknown.</summary>
+    public static List<string> CheckersToTest(Cib cib, ServiceEndpoint endpoint, ServiceRun run)
+    {
+        var isV6 = endpoint.Check.Address!.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6;
+        var addresses = RemoteChecks.FailuresOf(cib, endpoint, run).ConvertAll(one => one.Result.Stage != RemoteChecks.Connect
+            ? null : ThirdPartyReport.Of(cib.Status.Find(one.Node))?.Own.FirstOrDefault(own => own.Contains(':') == isV6));
+        return addresses.Contains(null) ? [] : [.. addresses.OfType<string>()];
+    }
+}

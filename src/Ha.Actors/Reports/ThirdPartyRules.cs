@@ -1,0 +1,91 @@
+using System.Net;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Resources.Network;
+
+namespace Ha.Actors.Reports;
+
+/// <summary>Decides which hosts outside the cluster a node pings, and what it publishes about them. Pure
+/// functions.</summary>
+/// <remarks>Only an address that has answered counts later, because many hosts never answer a ping. A node also asks
+/// the third parties of its peers, so that their results can be compared.</remarks>
+internal static class ThirdPartyRules
+{
+    private const int MaxKnown = 3;
+
+    private static readonly ResourceCache<ValueList<IPAddress>> s_virtualIps = new(configuration =>
+    [
+        .. configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .SelectMany(one => VirtualAddresses.Of(configuration.WithTemplate(one))).Distinct(),
+    ]);
+
+    public static ValueList<IPAddress> VirtualIps(Configuration configuration) => s_virtualIps.Of(configuration);
+
+    /// <summary>True if the node runs resources, and is not the only one that does.</summary>
+    public static bool AppliesTo(Configuration configuration, string self) =>
+        Witnesses.OtherNodes(configuration) is { Count: > 1 } hosts && hosts.Any(node => node.Name == self);
+
+    /// <summary>Returns the addresses to ping, in order of preference.</summary>
+    public static ValueList<string> Candidates(Cib cib, string self, ClientNetwork network)
+    {
+        if (ThirdPartiesOption.Of(cib.Configuration) is { } named)
+        {
+            return [.. named.Except(OfCluster(cib, network))];
+        }
+
+        var own = ThirdPartyReport.Of(cib.Status.Find(self));
+        var known = cib.Status.Nodes.SelectMany(node => ThirdPartyReport.Of(node)?.Known ?? []);
+        var neighbors = known.Order(StringComparer.Ordinal).Concat(own is { Answers: true } ? [] : network.Neighbors);
+        var onLink = neighbors.Where(text =>
+            IPAddress.TryParse(text, out var address) && network.Subnets.Any(subnet => subnet.Contains(address)));
+
+        // A peer that has not listed its addresses could be taken for a third party.
+        var areNodesKnown = cib.Status.Nodes.All(node => node.Name == self || node.IsMember != true
+            || ThirdPartyReport.Of(node) is not null || Witnesses.Contains(cib.Configuration, node.Name));
+        return
+        [
+            .. network.Gateways.Concat(onLink.Where(one => areNodesKnown || own?.Known.Contains(one) is true))
+                .Except(OfCluster(cib, network)).Take(ThirdPartiesOption.MaxAddresses),
+        ];
+    }
+
+    /// <summary>Returns the report after the candidates have been pinged.</summary>
+    public static ThirdPartyReport Next(Cib cib, string self, ClientNetwork network, ValueList<string> answered)
+    {
+        string[] own = [.. network.Own];
+        if (!answered.IsEmpty)
+        {
+            var peers = cib.Status.Nodes.Where(node => node.IsMember == true && node.Name != self);
+            return new(own, [.. answered.Take(MaxKnown)], Answers: true, [.. peers.Select(node => node.Name)]);
+        }
+
+        if (ThirdPartyReport.Of(cib.Status.Find(self)) is not { } last)
+        {
+            return new(own, [], Answers: false, []);
+        }
+
+        var known = StillValid(cib, self);
+        var mayBeOwnFault = ThirdPartyReport.HasLostPeer(cib, self)
+            || ThirdPartyReport.ReachedBy(cib, last).Any(node => node != self);
+        return new(own, [.. known], Answers: false, mayBeOwnFault ? last.Peers : []);
+    }
+
+    /// <summary>Returns the addresses whose silence would show that the node is cut off.</summary>
+    public static ValueList<string> ForRace(Cib cib, string self) =>
+        ThirdPartyReport.ReachOf(cib, self) == Reach.Unknown ? [] : StillValid(cib, self);
+
+    // The option may have changed, or an address may have turned out to be a node's.
+    private static ValueList<string> StillValid(Cib cib, string self)
+    {
+        var named = ThirdPartiesOption.Of(cib.Configuration);
+        var known = ThirdPartyReport.Of(cib.Status.Find(self))?.Known ?? [];
+        return [.. known.Where(one => named?.Contains(one) ?? true).Except(OfNodes(cib))];
+    }
+
+    /// <summary>Returns the addresses that the nodes have listed as their own.</summary>
+    public static IEnumerable<string> OfNodes(Cib cib) =>
+        cib.Status.Nodes.SelectMany(node => ThirdPartyReport.Of(node)?.Own ?? []);
+
+    private static IEnumerable<string> OfCluster(Cib cib, ClientNetwork network) =>
+        [.. OfNodes(cib), .. network.Own, .. VirtualIps(cib.Configuration).Select(one => one.ToString())];
+}

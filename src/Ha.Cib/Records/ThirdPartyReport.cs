@@ -1,0 +1,67 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Records;
+
+/// <summary>Whether a node reaches hosts outside the cluster.</summary>
+public enum Reach
+{
+    /// <summary>No such host has answered before, or they answer no node any more.</summary>
+    Unknown,
+
+    /// <summary>At least one answers.</summary>
+    Yes,
+
+    /// <summary>They have stopped answering this node, and the fault may well be this node's.</summary>
+    No,
+}
+
+/// <summary>The third parties that a node pings to find out whether it can serve clients. It is a stored
+/// format.</summary>
+/// <param name="Own">The node's addresses on the clients' network, which are no third parties for its peers.</param>
+/// <param name="Known">The addresses that last answered.</param>
+/// <param name="Answers">True if they still do.</param>
+/// <param name="Peers">The other nodes that were running then. It is empty once no node reaches the addresses.</param>
+public sealed record ThirdPartyReport(string[] Own, string[] Known, bool Answers, string[] Peers)
+{
+    /// <summary>The name of the node attribute.</summary>
+    public const string Attribute = "#third-parties";
+
+    private static readonly ConditionalWeakTable<string, StrongBox<ThirdPartyReport?>> s_parsed = [];
+
+    /// <summary>Returns a node's report, or null if it has published none.</summary>
+    public static ThirdPartyReport? Of(NodeState? node) => node?.Attributes.FindFirst(Attribute)?.Value is { } text
+        ? s_parsed.GetValue(text, one => new(JsonRecords.Parse(one, RecordJson.Default.ThirdPartyReport))).Value : null;
+
+    /// <summary>Returns what the reports show about a node. Silent third parties count against it only if a peer still
+    /// reaches them, or if it has lost a peer too. Otherwise they may just have been switched off.</summary>
+    public static Reach ReachOf(Cib cib, string node)
+    {
+        if (Of(cib.Status.Find(node)) is not { Known: [_, ..] } report)
+        {
+            return Reach.Unknown;
+        }
+
+        if (report.Answers)
+        {
+            return Reach.Yes;
+        }
+
+        return HasLostPeer(cib, node) || ReachedBy(cib, report).Any() ? Reach.No : Reach.Unknown;
+    }
+
+    /// <summary>True if a node has lost one of the peers that were running when a third party last answered.</summary>
+    public static bool HasLostPeer(Cib cib, string node) =>
+        Of(cib.Status.Find(node))?.Peers.Any(peer => cib.Status.Find(peer) is not { IsMember: true }) is true;
+
+    /// <summary>Returns the running nodes that reach one of a report's third parties.</summary>
+    public static IEnumerable<string> ReachedBy(Cib cib, ThirdPartyReport report) =>
+        from node in cib.Status.Nodes
+        where node is { IsMember: true, IsProcessUp: true }
+            && Of(node) is { Answers: true } other && other.Known.Intersect(report.Known).Any()
+        select node.Name;
+
+    /// <summary>Returns the value of the attribute.</summary>
+    public string ToText() => JsonSerializer.Serialize(this, RecordJson.Default.ThirdPartyReport);
+}
