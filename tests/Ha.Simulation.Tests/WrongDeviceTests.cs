@@ -130,6 +130,19 @@ public sealed class WrongDeviceTests
         Assert.DoesNotContain("n2", scene.Where("web"), StringComparison.Ordinal);
     }
 
+    [Theory, InlineData("target-map { n1 = 1, n2 = 2, n3 = 3 }", true)]
+    [InlineData("target-map { n1 = 4, n2 = 9, n3 = 3 }, params.login_timeout = 9", false)]
+    public void Only_a_corrected_plug_lets_the_fencing_of_a_dead_node_succeed(string edited, bool failsOver)
+    {
+        using var scene = Started(3, true, $"fencing.{_wrong} {{ agent = fence_lab, target-map {{ n1 = 1, n2 = 9, n3 = 3 }} }}");
+        scene.Cluster.PowerOff("n2");
+        scene.Stays(() => scene.Where("web") == "", seconds: 30);
+        scene.Cluster.DeviceFaults = null;
+        scene.Apply($"fencing.{_wrong} {{ agent = fence_lab, {edited} }}\nresources.web.agent = \"ocf:lab:a\"");
+        scene.Stays(() => true, seconds: 60);
+        Assert.Equal(failsOver, scene.Where("web") != "");
+    }
+
     private Scene Started(int nodes, bool isEmbedded, string fencing)
     {
         var scene = new Scene(nodes, isEmbedded);
@@ -142,7 +155,7 @@ public sealed class WrongDeviceTests
             """);
         scene.Until(() => scene.Where("web") == "n2" && !WrongDevice.AllOf(scene.Cib.Configuration).IsEmpty);
         scene.Stays(() => scene.Where("web") == "n2", seconds: 5);
-        Assert.Equal([new WrongDevice(_wrong, "n2")], WrongDevice.AllOf(scene.Cib.Configuration));
+        Assert.Equal([(_wrong, "n2")], WrongDevice.AllOf(scene.Cib.Configuration).Select(one => (one.Device, one.Target)));
         return scene;
     }
 }

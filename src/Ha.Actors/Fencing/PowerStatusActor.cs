@@ -283,7 +283,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
                 + $"The cluster no longer accepts that answer from this device. Unless {target} is a guest on another hypervisor, check the device's address and plug, then run 'ha fence test'.");
         }
 
-        var asked = new WrongDevice(device.Id, target);
+        var asked = WrongDevice.Of(device, target);
         if (PowerStatusRules.ChangeAfter(_view!.Cib.Configuration, next, asked, result) is { } change)
         {
             Propose(change);

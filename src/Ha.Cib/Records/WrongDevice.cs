@@ -8,12 +8,30 @@ namespace Ha.InformationBase.Records;
 /// fencing may be another one, may have restarted, or may have no quorum.</summary>
 /// <param name="Device">The device's ID.</param>
 /// <param name="Target">The node. The device may be right about other nodes.</param>
-public sealed record WrongDevice(string Device, string Target)
+/// <param name="Outlet">A digest of the settings that chose the machine. A device that was pointed at another one has
+/// given no wrong answer yet, and could not prove itself while its target is down. Empty stands for any.</param>
+public sealed record WrongDevice(string Device, string Target, string Outlet = "")
 {
     /// <summary>The prefix of the cluster option.</summary>
     public const string Prefix = JsonRecords.Prefix + "wrong-device-";
 
+    // A new password or timeout corrects nothing.
+    private static readonly string[] s_addressParameters = ["ip", "ipaddr", "ipport", "plug", "port", "uuid", "target"];
+
     private string Option => JsonRecords.NameOf(Prefix, $"{Device} {Target}");
+
+    /// <summary>Returns the record for a device as it is configured now.</summary>
+    public static WrongDevice Of(Primitive device, string target)
+    {
+        var parameters = device.Parameters.EffectiveValues();
+        var words = s_addressParameters.Select(parameters.GetValueOrDefault)
+            .Append(DeviceTargets.MappedValue(parameters, target) ?? target);
+        return new(device.Id, target, JsonRecords.NameOf("", string.Join('\n', words)));
+    }
+
+    /// <summary>True unless the device has been pointed at another machine since.</summary>
+    public bool HasSameOutlet(Configuration configuration) => Outlet.Length == 0
+        || DeviceTargets.Enabled(configuration).All(device => device.Id != Device || Of(device, Target) == this);
 
     /// <summary>Returns the stored records.</summary>
     public static ValueList<WrongDevice> AllOf(Configuration configuration) =>
@@ -21,7 +39,10 @@ public sealed record WrongDevice(string Device, string Target)
 
     /// <summary>Returns the IDs of the devices that are wrong about a node.</summary>
     public static ValueList<string> About(Configuration configuration, string target) =>
-        [.. AllOf(configuration).Where(one => one.Target == target).Select(one => one.Device)];
+    [
+        .. AllOf(configuration).Where(one => one.Target == target && one.HasSameOutlet(configuration))
+            .Select(one => one.Device),
+    ];
 
     /// <summary>Returns the record, or null if the text is not one.</summary>
     public static WrongDevice? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.WrongDevice);

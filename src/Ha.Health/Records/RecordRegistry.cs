@@ -55,7 +55,7 @@ internal static class RecordRegistry
         {
             IsReadable = text => PendingPowerOn.Parse(text) is not null,
         },
-        Option(WrongDevice.Prefix + "*", "fencing", "until the device reports the node as on") with
+        Option(WrongDevice.Prefix + "*", "fencing", "until the device reports the node as on, or gets another plug") with
         {
             IsReadable = text => WrongDevice.Parse(text) is not null,
         },

@@ -88,7 +88,7 @@ internal static class FencingConditions
 
     private static Condition OfWrongDevice(Configuration configuration, WrongDevice record)
     {
-        var (device, target) = record;
+        var (device, target, _) = record;
         if (WrongDeviceRules.IsGuestElsewhere(configuration, record))
         {
             return GuestElsewhere.Of(device, $"{target} does not run on the hypervisor of the fence device {device}, so the cluster relies on another hypervisor's device to fence it.");

@@ -41,7 +41,7 @@ public static class WrongDeviceRules
     /// <summary>True while the record's device is one of its node's power switches, which are the only devices that are
     /// asked again.</summary>
     public static bool IsCurrent(Configuration configuration, WrongDevice record) =>
-        configuration.Nodes.Any(node => node.Name == record.Target)
+        configuration.Nodes.Any(node => node.Name == record.Target) && record.HasSameOutlet(configuration)
         && PowerSwitches.LevelsOf(configuration, record.Target, [])
             .Any(level => level.Any(device => device.Id == record.Device));
 

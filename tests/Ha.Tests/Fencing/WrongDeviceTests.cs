@@ -88,7 +88,8 @@ public sealed class WrongDeviceTests
     public void The_record_keeps_its_text_and_ends_with_its_device()
     {
         var world = WorldWith(Bmc, "bmc");
-        Assert.Equal("""{"device":"bmc","target":"n2"}""", WrongDevice.AllOf(world.Cib.Configuration)[0].Store().Value);
+        Assert.Equal(
+            """{"device":"bmc","target":"n2","outlet":""}""", WrongDevice.AllOf(world.Cib.Configuration)[0].Store().Value);
         Assert.Empty(PowerStatusRules.Removals(world.Cib.Configuration));
         world.Configure("");
         world.Apply(PowerStatusRules.Removals(world.Cib.Configuration).Single());
