@@ -94,6 +94,17 @@ public static class AdmissionRules
             ? Admission.AfterFencing : Admission.Unproven;
     }
 
+    /// <summary>True if a host that asks to remove a node from the cluster may be a copy of that node.</summary>
+    /// <param name="keptOut">The last host that this daemon has kept out under the node's name, or null.</param>
+    public static bool MayBeCopy(Cib cib, string node, uint nodeId, HostIdentity host, DuplicateHost? keptOut)
+    {
+        var known = HostIdentity.In(cib.Status.Find(node)?.Incarnation)
+            ?? HostIdentity.In(HostRecord.Of(cib.Configuration, node, nodeId)?.Host);
+        return known is not null && known.Boot != host.Boot
+            && (known.Match(host) is MachineMatch.Different or MachineMatch.Doubtful
+                || HostIdentity.In(keptOut?.Host)?.Boot == host.Boot);
+    }
+
     /// <summary>Returns the status of a daemon that is kept out.</summary>
     public static string Explain(Admission refusal, string node)
     {
@@ -105,7 +116,7 @@ public static class AdmissionRules
             _ => $"Its hardware differs from that of {node}, which has neither shut down nor been fenced.",
         };
         return $"This host is kept out of the cluster as a duplicate of {node}, and starts nothing. {why} "
-            + "If this host is a copy, power it off or disconnect it. "
+            + "If this host is a copy, power it off or disconnect it, or run 'ha cluster leave' here to use it for something else. "
             + $"If it is meant to be {node}, verify that no other host runs as {node}, and run 'ha node confirm-host' here.";
     }
 

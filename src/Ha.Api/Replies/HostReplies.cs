@@ -71,6 +71,9 @@ internal sealed record HostAnswer(string Node, string State, string Text = "")
     /// <summary>The asking node is not in the answering node's list.</summary>
     public const string NotMember = "not-member";
 
+    /// <summary>The asking host may be a copy of the node that it wants removed.</summary>
+    public const string Duplicate = "duplicate";
+
     /// <summary>The node's member list has another key for the sender.</summary>
     public const string KeyRefused = "key-refused";
 

@@ -87,13 +87,18 @@ internal static class LeaveCommand
     {
         // The other nodes need a moment to regain quorum.
         var peers = new PeerClient(settings);
-        var request = new HostRequest(HostRequestKind.RemoveNode) { Name = settings.Name };
+        var request = new HostRequest(HostRequestKind.RemoveNode)
+        {
+            Name = settings.Name,
+            Value = Hosting.ThisHost.Identity()?.Text,
+        };
         HostAnswer[] answers = [];
         bool IsRemoved() => answers.Any(answer => answer.State is HostAnswer.Ok or HostAnswer.NotMember);
+        bool IsCopy() => answers.Any(answer => answer.State == HostAnswer.Duplicate);
         var isListed = peers.ReadNodes()?.Nodes.Any(node => node.Name == settings.Name) != false;
         if (isListed && !await SetupSteps.WaitUntil(
             async () => (answers = await peers.AskAll(request, cancel)).All(answer => answer.State != HostAnswer.Failed)
-                || IsRemoved(),
+                || IsRemoved() || IsCopy(),
             s_removeTimeout, cancel))
         {
             var failed = answers.First(answer => answer.State == HostAnswer.Failed);
@@ -115,6 +120,7 @@ internal static class LeaveCommand
         call.Note($"This host has left the cluster{(isDisabled ? ", and ha.service is disabled" : "")}. This host's cluster files are now in {directory}. "
             + (IsRemoved() || !isListed
                 ? $"Delete any mention of {settings.Name} from cluster.conf before the next 'ha apply'."
+                : IsCopy() ? $"The node {settings.Name} stays in the cluster, which knows it as another machine than this one."
                 : $"No other node confirmed the removal. If the cluster still exists, run 'ha node remove {settings.Name}' on one of its nodes."));
         return ClusterCommands.PrintMembership(call, new NodeList(), []);
     }

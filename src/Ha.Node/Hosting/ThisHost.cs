@@ -36,6 +36,10 @@ internal static class ThisHost
             Read(boot.Name, "/sys"), () => uptime + TimeProvider.System.GetElapsedTime(readAt), isConfirmed);
     }
 
+    /// <summary>Returns this host's identity, or null if its boot is unknown.</summary>
+    public static HostIdentity? Identity() =>
+        HostBoot.Read(TimeProvider.System.GetUtcNow()).Name is { Length: > 0 } boot ? Read(boot, "/sys") : null;
+
     /// <summary>The file in which <c>ha node confirm-host</c> leaves the boot's name for the next daemon.</summary>
     public static string ConfirmationFile(NodeSettings settings) =>
         Path.Combine(Path.GetDirectoryName(settings.Socket) ?? "/run/ha", "confirmed-host");

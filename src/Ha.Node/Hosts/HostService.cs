@@ -12,6 +12,7 @@ using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Node.Api;
 using Ha.Node.Commands;
 using Ha.Node.Hosting;
@@ -159,7 +160,7 @@ internal sealed class HostService : IDisposable
             _node.View.Cib, _settings.Name, request, _node.ClusterSeconds, cancel),
         HostRequestKind.ReadNodes when _peers.ReadNodes() is { } list =>
             Ok() with { Data = Encoding.UTF8.GetBytes(NodesFile.Write(list)) },
-        HostRequestKind.RemoveNode => await Remove(request.Name, cancel),
+        HostRequestKind.RemoveNode => await Remove(request.Name, HostIdentity.In(request.Value), cancel),
         HostRequestKind.Stop or HostRequestKind.Dissolve => await Shutdown.Begin(request, cancel),
         HostRequestKind.Report => await Report(request.Words, cancel),
         _ => new HostAnswer(_settings.Name, HostAnswer.Unsupported),
@@ -204,7 +205,7 @@ internal sealed class HostService : IDisposable
             ? Failed($"{failure}.") : Ok();
     }
 
-    private async Task<HostAnswer> Remove(string name, CancellationToken cancel)
+    private async Task<HostAnswer> Remove(string name, HostIdentity? host, CancellationToken cancel)
     {
         var view = _node.View;
         if (view.Epoch is not EpochState.Active epoch || MemberList.Of(view.Cib.Configuration) is not { } members)
@@ -212,9 +213,15 @@ internal sealed class HostService : IDisposable
             return Failed($"{_settings.Name} has no quorum, so it cannot remove {name} from the cluster.");
         }
 
-        if (members.Find(name) is not { IsLeaving: false })
+        if (members.Find(name) is not { IsLeaving: false } member)
         {
             return Ok();
+        }
+
+        if (host is not null
+            && AdmissionRules.MayBeCopy(view.Cib, name, member.Id, host, view.Duplicates.GetValueOrDefault(name)))
+        {
+            return new HostAnswer(_settings.Name, HostAnswer.Duplicate);
         }
 
         var decision = MemberRequestRules.Remove(view.Cib, members, name, epoch.Members, $"an administrator ran 'ha cluster leave' on {name}");

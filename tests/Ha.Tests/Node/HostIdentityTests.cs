@@ -35,6 +35,19 @@ public sealed class HostIdentityTests
             new AdmissionFacts(WasActive: true)));
     }
 
+    [Theory]
+    [InlineData("boot", "uuid", "a b", false, false), InlineData("next", "uuid", "a b", false, false)]
+    [InlineData("next", "uuid", "a b", true, true), InlineData("next", "other", "c", false, true)]
+    [InlineData("next", "uuid", "c", false, true)]
+    public void A_copy_that_leaves_does_not_take_the_node_along(
+        string boot, string uuid, string cards, bool wasKeptOut, bool isCopy)
+    {
+        var host = HostIdentity.Of(boot, uuid, cards.Split(' '));
+        var stopped = CibChanges.Apply(Joined(), new CibChange.LeaveNode("n1", 2)).Cib;
+        Assert.Equal(isCopy, AdmissionRules.MayBeCopy(
+            stopped, "n1", 1, host, wasKeptOut ? new DuplicateHost("n1", host.Text, 1, WasMember: false) : null));
+    }
+
     [Fact]
     public void A_host_that_ran_beside_the_node_may_follow_it_once_it_is_confirmed_off()
     {
