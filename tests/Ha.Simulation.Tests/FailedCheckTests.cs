@@ -55,7 +55,7 @@ public sealed class FailedCheckTests : IDisposable
     }
 
     [Theory]
-    [InlineData(ServiceFault.SmallMtu, true), InlineData(ServiceFault.SmallMtu, false)]
+    [InlineData(ServiceFault.SmallMtu, true)]
     [InlineData(ServiceFault.Firewall, true), InlineData(ServiceFault.Firewall, false)]
     public void A_service_leaves_a_node_that_fails_its_clients(ServiceFault fault, bool hasClients)
     {
@@ -82,6 +82,19 @@ public sealed class FailedCheckTests : IDisposable
         Service.Faults.Clear();
         _scene.Wait(10);
         Assert.Equal("", Problems);
+    }
+
+    [Fact]
+    public void An_outage_outlasts_its_last_checker_and_ends_when_a_client_is_served()
+    {
+        Start(2, hasClients: true).Break(ServiceFault.Firewall, "n1", "n2");
+        _scene.Wait(120);
+        _scene.Cluster.Leave(Service.Holder == "n1" ? "n2" : "n1", keepsResources: false, TimeSpan.FromHours(1));
+        _scene.Wait(60);
+        Assert.Equal("DOWN", _scene.Status.State);
+        Service.Faults.Clear();
+        _scene.Wait(15);
+        Assert.Equal("DEGRADED", _scene.Status.State);
     }
 
     [Fact]

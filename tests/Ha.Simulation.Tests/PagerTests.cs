@@ -69,7 +69,9 @@ public sealed class PagerTests
         var alerts = scene.Cluster.Pager!.Alerts.FindAll(one => one.Record.Key != "node-down/n1");
         var texts = string.Join('\n', alerts.Select(one => one.Text));
         Assert.True(alerts.Count <= 4 && alerts.DistinctBy(one => one.Record.Key).Count() == 1, texts);
-        Assert.Matches("(?s)web is down.*Fencing of n1 failed.*CRITICAL.*simulated start failure.*RESOLVED", texts);
+        Assert.Matches(
+            $"(?s)web {(nodes == 2 ? "may be" : "is")} down.*Fencing of n1 failed.*CRITICAL.*simulated start failure.*RESOLVED",
+            texts);
     }
 
     [Fact]

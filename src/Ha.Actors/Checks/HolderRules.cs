@@ -1,5 +1,6 @@
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.Resources.Network;
 
@@ -20,12 +21,17 @@ internal static class HolderRules
     // Port scans and banned clients fail all the time, and a site may have few real ones.
     private const int MaxMisses = 3;
 
+    /// <summary>False if there is certainly nothing to observe. It is quicker than <see cref="ToObserve"/>.</summary>
+    public static bool MayHaveFailure(Cib cib, string self) => RemoteChecks.HasAnyFailure(cib)
+        || ResourceReadiness.Report.Of(cib.Status.Find(self))?.Values.Any(one => one.IsStillUnreachable) is true;
+
     /// <summary>Returns the services that this node runs and must observe.</summary>
     public static IEnumerable<(ServiceEndpoint Endpoint, ServiceRun Run)> ToObserve(Cib cib, string self) =>
         from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
         where !endpoint.IsBalancer && ActivityChecks.On(cib.Status.Find(self), endpoint.Resource) != Activity.Stopped
         let run = RemoteChecks.RunOf(cib, endpoint)
         where run?.Node == self && (RemoteChecks.FailuresOf(cib, endpoint, run).Count > 0
+            || RemoteChecks.HasLostCheckers(cib, endpoint, run)
             || HolderFinding.Of(cib, endpoint, run) is { Verdict: HolderFinding.Duplicate })
         select (endpoint, run);
 
@@ -70,13 +76,15 @@ internal static class HolderRules
         return new(run.Id, isFiltered ? HolderFinding.Filtered : HolderFinding.Nothing);
     }
 
-    /// <summary>Returns an address of each node whose check cannot connect, or none if a check got further or an address
-    /// is unknown.</summary>
+    /// <summary>Returns an address of each node whose check cannot connect, or none if a check got further or an
+    /// address is unknown.</summary>
     public static List<string> CheckersToTest(Cib cib, ServiceEndpoint endpoint, ServiceRun run)
     {
         var isV6 = endpoint.Check.Address!.AddressFamily == System.Net.Sockets.AddressFamily.InterNetworkV6;
-        var addresses = RemoteChecks.FailuresOf(cib, endpoint, run).ConvertAll(one => one.Result.Stage != RemoteChecks.Connect
-            ? null : ThirdPartyReport.Of(cib.Status.Find(one.Node))?.Own.FirstOrDefault(own => own.Contains(':') == isV6));
+        string? AddressOf(string node) =>
+            ThirdPartyReport.Of(cib.Status.Find(node))?.Own.FirstOrDefault(own => own.Contains(':') == isV6);
+        var addresses = RemoteChecks.FailuresOf(cib, endpoint, run)
+            .ConvertAll(one => one.Result.Stage == RemoteChecks.Connect ? AddressOf(one.Node) : null);
         return addresses.Contains(null) ? [] : [.. addresses.OfType<string>()];
     }
 }

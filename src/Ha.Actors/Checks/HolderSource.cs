@@ -22,7 +22,8 @@ internal static class HolderSource
         {
             Interval = s_pause,
             IsNeeded = view => view.IsActive && (ReportRules.Published(view, HolderFinding.Attribute) is not null
-                || (RemoteChecks.HasAnyFailure(view.Cib) && HolderRules.ToObserve(view.Cib, view.Self).Any())),
+                || (HolderRules.MayHaveFailure(view.Cib, view.Self)
+                    && HolderRules.ToObserve(view.Cib, view.Self).Any())),
         };
 
     private static async Task<string?> Observe(IHostNetwork network, IServiceProbes probes, ReplicaView view)
@@ -45,8 +46,8 @@ internal static class HolderSource
         var service = new IPEndPoint(endpoint.Check.Address!, endpoint.Check.Port ?? 0);
         var clients = network.Watch(service, [.. ThirdPartyRules.OfNodes(cib)]);
         var own = probes.Check(endpoint.Resource, endpoint.Check, isRemote: false);
-        var filtered = await Task.WhenAll(
-            HolderRules.CheckersToTest(cib, endpoint, run).Select(address => network.IsFiltered(address, service.Port)));
+        var filtered = await Task.WhenAll(HolderRules.CheckersToTest(cib, endpoint, run)
+            .Select(address => network.IsFiltered(address, service.Port)));
         return new HolderEvidence(await clients, (await own).IsGood, filtered.Length > 0 && !filtered.Contains(false));
     }
 }

@@ -1,6 +1,7 @@
 using Ha.Api.Replies;
 using Ha.Health;
 using Ha.Health.Facts;
+using Ha.Health.Sources;
 
 namespace Ha.Api.Views;
 
@@ -23,6 +24,12 @@ internal sealed class IncidentTimeline(string service)
     public List<TimedEvent> Events { get; } = [];
 
     public bool Continues(DateTimeOffset at) => _isAlerted || (_resolvedAt is null && at - Events[^1].At <= QuietTime);
+
+    /// <summary>True if the service was only out of sight: the alert has ended although nothing has failed, been fenced
+    /// or been started.</summary>
+    public bool WasFalseAlarm => !_isAlerted && _resolvedAt is not null && Events.TrueForAll(one => one.IsOfNode
+        ? one.Event.Code is not (EventCodes.NodeFenced or EventCodes.NodeConfirmedOff or EventCodes.NodeRebooted)
+        : one.Event.Code == ResourceConditions.Down.Code) && Events.Exists(one => one.Step == TimedEvent.Detection);
 
     public bool IsDownAt(DateTimeOffset at) => _startedAt is null && Continues(at);
 

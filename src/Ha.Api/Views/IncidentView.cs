@@ -41,7 +41,7 @@ internal static class IncidentView
 
         var wanted = resource is null ? null : ServiceOf(configuration, resource) ?? resource;
         return [.. all.Where(one => (wanted ?? one.Service) == one.Service && IsOutage(configuration, one))
-            .Select(one => one.ToReply())];
+            .Where(one => !one.WasFalseAlarm).Select(one => one.ToReply())];
     }
 
     private static void AddNodeEvent(

@@ -88,12 +88,18 @@ public static class RemoteChecks
             : [.. results.Where(one => one.Result is { IsFailure: true }).Select(one => (one.Node, one.Result!))];
     }
 
+    /// <summary>True if the service was last found unreachable, and no node is left to check it. Only a client that is
+    /// served can then show that it works. Release 1.0 does not look for one.</summary>
+    public static bool HasLostCheckers(Cib cib, ServiceEndpoint endpoint, ServiceRun run) => !endpoint.IsBalancer
+        && ResourceReadiness.Of(cib.Status.Find(run.Node), endpoint.AddressResource).IsStillUnreachable
+        && !CheckersOf(cib, endpoint, run).Any() && ThirdPartyReport.Of(cib.Status.Find(run.Node)) is not null;
+
     /// <summary>True if any node has published a failed check. It is quicker than <see cref="FailuresOf"/>.</summary>
     public static bool HasAnyFailure(Cib cib) =>
         cib.Status.Nodes.Any(node => Report.Of(node)?.Values.Any(result => result.IsFailure) is true);
 
-    /// <summary>Returns the combined state, and the reason for it. One node that reaches the service suffices. A failure
-    /// counts only when the service's own node has looked for clients that are served.</summary>
+    /// <summary>Returns the combined state, and the reason for it. One node that reaches the service suffices. A
+    /// failure counts only when the service's own node has looked for clients that are served.</summary>
     public static (string State, string Reason) Of(Cib cib, ServiceEndpoint endpoint)
     {
         if (RunOf(cib, endpoint) is not { } run)

@@ -2,6 +2,7 @@ using Ha.Actors.Membership;
 using Ha.Databases;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
 
@@ -63,13 +64,20 @@ internal static class DatabaseConditions
         }
 
         var others = Witnesses.OtherNodes(input.Cib.Configuration).Select(node => node.Name).Except([primary]).ToList();
-        var absent = others.FindAll(node => !MayReplicate(database, node, input.Now));
+        var graceSeconds = IsReportedDown(input.Cib.Configuration, database.Id) ? 0 : ReportSeconds;
+        var absent = others.FindAll(node => !MayReplicate(database, node, input.Now - graceSeconds));
         var text = $"{database.Id} cannot commit writes, because too few replicas are connected to its primary on {primary}. Restore a replica, or set the resource parameter when_alone = go-on.";
         return others.Count - absent.Count >= record.Needed ? []
             : [WritesBlocked.Of(database.Id, text, $"ha why {database.Id}").CausedBy(absent.SelectMany(NodeConditions.KeysOf))];
     }
 
-    private static bool MayReplicate(DatabaseView database, string node, long now)
+    // An outage ends only when a replica has connected, and not when its daemon has started.
+    private static bool IsReportedDown(Configuration configuration, string id) => ConditionRecord.AllOf(configuration)
+        .Any(record => Incidents.IsServiceOutage(record.Code) && ServiceSet.Of(configuration, record.Subject) is { } set
+            && (set.Needs.Contains(id)
+                || set.Followed.Any(one => ServiceSet.Of(configuration, one)?.Needs.Contains(id) is true)));
+
+    private static bool MayReplicate(DatabaseView database, string node, long reportedIfStartedBy)
     {
         if (database.Cib.Status.Find(node) is not { IsProcessUp: true } state)
         {
@@ -79,7 +87,7 @@ internal static class DatabaseConditions
         var isStopped = state.HistoryOf(database.Id) is { } history && ActivityChecks.Of(history) == Activity.Stopped
             && history.Entries.All(entry => entry.Status != OperationStatus.Pending);
         return database.Published(node, DatabaseNames.Lag) is not null
-            || (!isStopped && now - state.ProcessSince < ReportSeconds);
+            || (!isStopped && state.ProcessSince > reportedIfStartedBy);
     }
 
     private static IEnumerable<Condition> Of(DatabaseView database)

@@ -99,7 +99,8 @@ internal static class ResourceConditions
             }
 
             var change = HasProblem(planned) ? PlannedChange(planned) : null;
-            var state = string.Join(" and ", new[] { isDown ? "is down" : null, change }.OfType<string>());
+            var outage = !isDown ? null : MayRunOutOfReach(input, resource) ? "may be down" : "is down";
+            var state = string.Join(" and ", new[] { outage, change }.OfType<string>());
             var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
             var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
             state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
@@ -153,6 +154,11 @@ internal static class ResourceConditions
         Cause.Running => resource.InFlight?.Task is OperationName.Start or OperationName.Stop,
         _ => true,
     };
+
+    // A failed fencing is no evidence that the node has stopped serving its clients.
+    private static bool MayRunOutOfReach(HealthInput input, ResourcePlan resource) =>
+        resource is { ActiveOn: [var node], FailedOn.IsEmpty: true } && !input.View.IsActive
+        && !NodeExplanations.IsConnected(input.View, node) && input.View.SilenceOf(node).ReportedOffBy.Length == 0;
 
     // Explains an outage that the scheduler does not know about.
     private static string UnplannedReason(HealthInput input, ResourcePlan resource) => resource switch

@@ -45,6 +45,7 @@ internal static class ServiceConditions
     [
         .. Unreached(input.Cib),
         .. NotReachedYet(input.Cib),
+        .. NoLongerChecked(input.Cib),
         .. Unconfirmed(input.Cib),
         .. Conflicts(input.Cib),
         .. input.Targets.Values.DistinctBy(one => one.Set).SelectMany(one => OfTargets(input.Cib, one)),
@@ -119,6 +120,16 @@ internal static class ServiceConditions
         select Unreachable.Of(
             endpoint.Resource, $"{endpoint.Resource} runs on {RemoteChecks.RunOf(cib, endpoint)!.Node}, but no other node has reached it there yet.",
             $"ha why {endpoint.Resource}").CausedBy(ResourceConditions.Down.KeyOf(endpoint.AddressResource));
+
+    private static IEnumerable<Condition> NoLongerChecked(Cib cib) =>
+        from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
+        let run = RemoteChecks.RunOf(cib, endpoint)
+        where run is not null && RemoteChecks.HasLostCheckers(cib, endpoint, run)
+            && HolderFinding.Of(cib, endpoint, run) is not { Verdict: HolderFinding.Serves }
+        select Unreachable.Of(
+            endpoint.Resource,
+            $"{endpoint.Resource} runs on {run.Node}, but was unreachable when another node last checked it, and no client has been served since.",
+            $"Check the firewalls and routes for {endpoint.Target}, then connect to it from a client.");
 
     // A node that is offline or drained has a condition of its own, and so does a clone that lacks an instance.
     private static IEnumerable<Condition> OfTargets(Cib cib, FailoverTargets targets)

@@ -24,6 +24,7 @@ public sealed class IncidentViewTests
     [InlineData(Restart + ", 9 resource-stopped n2 web, 10 resource-started n1 web", "www 3: failure+0 stop+1 start+2 served+0")]
     [InlineData(Restart + ", 99 operation-failed n2 web", "www 3: failure+0 stop+1 start+2 served+0 | www : failure+0")]
     [InlineData("5 service-unreachable n2 web CRITICAL:, 900 service-unreachable n2 web RESOLVED:", "www 885: alert+0 ended+885")]
+    [InlineData("8 node-unreachable n2, 9 fencing-attempt-failed n2, 15 resource-down n1 web CRITICAL:, 60 resource-down n1 web RESOLVED:", "")]
     [InlineData(Failover + ", 500 resource-started n1 web", "")]
     [InlineData("1 resource-stopped n2 web, 2 resource-started n1 web", "")]
     [InlineData("1 operation-failed n3 db, 3 resource-started n3 db", "")]
