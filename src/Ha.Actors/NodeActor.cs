@@ -108,7 +108,10 @@ public sealed class NodeActor : UntypedActor
         var power = Context.ActorOf(Props.Create(() => new PowerStatusActor(replica, actorPorts)), "power");
         Context.ActorOf(Props.Create(() => new FencerActor(replica, executor, power, actorPorts)), "fencer");
         ReportSource[] sources =
-            [.. ports.Reports, HostSources.Grace, HostSources.Sbd(ports.SbdProblem), .. NetworkSources(ports)];
+        [
+            .. ports.Reports, HostSources.Grace, HostSources.Sbd(ports.SbdProblem), DoubleRunRules.Source(),
+            .. NetworkSources(ports),
+        ];
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(replica, incarnation, sources)), "reports");
         if (ports.Watchdog is { } watchdog)
         {
@@ -169,7 +172,8 @@ public sealed class NodeActor : UntypedActor
 
     private static IEnumerable<ReportSource> NetworkSources(NodePorts ports) => ports switch
     {
-        { Network: { } network, Probes: { } probes } => [ThirdParties.Source(network), HolderSource.Of(network, probes)],
+        { Network: { } network, Probes: { } probes } =>
+            [ThirdParties.Source(network), HolderSource.Of(network, probes)],
         { Network: { } network } => [ThirdParties.Source(network)],
         _ => [],
     };

@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.Databases;
 
 /// <summary>The names of the node attributes and cluster options that the database agents share with the commands and
@@ -96,7 +98,7 @@ public static class DatabaseNames
     public const string ReplicateFrom = "db-replicate-from";
 
     /// <summary>The agents that use these names.</summary>
-    public static IReadOnlyList<string> AgentTypes { get; } = ["mariadb", "postgresql", "redis"];
+    public static IReadOnlyList<string> AgentTypes => UnfencedPair.DatabaseTypes;
 
     /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>.</summary>
     public static string Of(string agentType, string word, string resource) => $"{agentType}-{word}-{resource}";

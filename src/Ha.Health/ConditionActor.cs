@@ -32,6 +32,7 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<ConditionRecord> _reportedLocally = [];
+    private (ValueList<ConditionRecord> Records, int DiscardedLogs) _recordedAlone;
     private ValueMap<Sighting> _sightings;
     private ValueMap<Sighting> _localSightings;
     private ReplicaView? _view;
@@ -95,7 +96,25 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
             ReportLocally(over.ConvertAll(record => new ConditionChange(record, IsOver: true)));
         }
 
+        if (view.IsActive)
+        {
+            EndDiscarded(view);
+        }
+
         CheckSoon();
+    }
+
+    // No coordinator ends the alerts whose records were in a log that this node has given up after a split.
+    private void EndDiscarded(ReplicaView view)
+    {
+        var (records, discardedLogs) = _recordedAlone;
+        var current = view.AssumedOff is null ? [] : ConditionRecord.AllOf(view.Cib.Configuration);
+        _recordedAlone = (current, view.DiscardedLogs);
+        if (view.DiscardedLogs != discardedLogs)
+        {
+            records.ExceptBy(ConditionRecord.AllOf(view.Cib.Configuration).Select(one => one.Key), one => one.Key)
+                .ToList().ForEach(record => ports.ReportLocally(new ConditionChange(record, IsOver: true)));
+        }
     }
 
     private void CheckSoon()

@@ -147,6 +147,9 @@ internal static class ConditionMachine
     {
         { IsProbing: true } => ProbeDelaySeconds,
         { IsOutage: true } => OutageDelaySeconds,
+
+        // The engine has watched it for a while, and no epoch may last as long as the delay.
+        _ when condition.Kind == Sources.QuorumConditions.PacketLoss => 0,
         _ => WarningDelaySeconds,
     };
 

@@ -38,7 +38,7 @@ internal static class Conditions
         FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of, BalancerConditions.Of,
         ServiceConditions.Of, ThirdPartyConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
-        ClockConditions.Of,
+        ClockConditions.Of, UnfencedPairConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>

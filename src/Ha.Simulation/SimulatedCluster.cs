@@ -396,6 +396,9 @@ public sealed partial class SimulatedCluster : IDisposable
     /// <summary>Adds an observer that receives the same events as the invariant checkers.</summary>
     internal void AddChecker(Checker checker) => Checkers = [.. Checkers, checker];
 
+    /// <summary>Removes the checkers that assume one log and one copy of each resource.</summary>
+    internal void AllowSplitBrain() => Checkers = [];
+
     /// <summary>Receives the alerts about conditions; null if the daemons report none, which is faster.</summary>
     internal SimulatedPager? Pager => Checkers.OfType<SimulatedPager>().SingleOrDefault();
 

@@ -45,9 +45,10 @@ public sealed class ColdStartTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_last_node_of_a_pair_does_not_start_alone_after_a_reboot(bool isEmbedded)
+    public void The_last_node_of_a_pair_does_not_start_alone_without_its_device(bool isEmbedded)
     {
         using var scene = PairWhoseLastNodeWasN1(isEmbedded);
+        scene.Cluster.FencingFaults = new Fakes.FencingFaults { IsDead = true };
         scene.Cluster.Boot("n1");
         scene.Stays(() => scene.Where("web") == "");
 

@@ -46,6 +46,13 @@ public sealed partial class CommitModelTests(ITestOutputHelper output) : IDispos
     public void A_wrong_membership_change_has_an_error(string variant) =>
         Assert.True(Check(variant, "members.pml").Errors > 0, $"{variant}: no error found");
 
+    [Fact]
+    public void A_pair_without_fencing_loses_no_acknowledged_change() => Assert.Equal(0, Check("", "pair.pml").Errors);
+
+    [Theory, InlineData("-DACCEPT"), InlineData("-DNOLEAD"), InlineData("-DNOGUARD")]
+    public void A_wrong_pair_has_an_error(string variant) =>
+        Assert.True(Check(variant, "pair.pml").Errors > 0, $"{variant}: no error found");
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private (long Errors, long States) Check(string variant, string model = "commit.pml")

@@ -72,7 +72,7 @@ public sealed class LastHostTests
         LoseAllButFirst(scene).ForEach(node => Confirm(scene, node));
         scene.Until(() => scene.Cluster["n1"].View!.IsActive);
         scene.Cluster.Boot("n2");
-        scene.Until(() => scene.Cib.Status.Find("n2") is { Join: "member" });
+        scene.Until(() => scene.Cluster["n1"].View!.Cib.Status.Find("n2") is { Join: "member" });
         ShutDown(scene, "n2");
         scene.Stays(() => !scene.Cluster["n1"].View!.IsActive);
     }

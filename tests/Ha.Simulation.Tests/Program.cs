@@ -61,6 +61,12 @@ internal static class Program
                 int.Parse(clientSeed, null), int.Parse(clientCount, null), int.Parse(clientLines, null));
         }
 
+        if (arguments is ["pairs", var pairSeed, var pairCount, var pairLines])
+        {
+            return PairSeedTests.Print(
+                int.Parse(pairSeed, null), int.Parse(pairCount, null), int.Parse(pairLines, null));
+        }
+
         if (arguments is ["watchdogs", var dog, var dogs])
         {
             return WatchdogSeedTests.Print(int.Parse(dog, null), int.Parse(dogs, null));

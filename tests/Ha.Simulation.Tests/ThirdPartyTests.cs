@@ -10,10 +10,12 @@ namespace Ha.Simulation.Tests;
 public sealed class ThirdPartyTests
 {
     private const string ByPriority = "cluster.properties.priority-fencing-delay = 30s, resources.vip.meta.priority = 10";
+    private const string ByDevice =
+        "fencing { power { targets = [n1], delay-base = 20s }, second { agent = fence_lab, targets = [n2] } }";
 
     public static TheoryData<string, bool> Delays => new()
     {
-        { "", true }, { "", false }, { ByPriority, true }, { "fencing.power.delay-base = \"n1:20s\"", true },
+        { "", true }, { "", false }, { ByPriority, true }, { ByDevice, true },
     };
 
     [Theory, MemberData(nameof(Delays))]

@@ -63,6 +63,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private long _reportedEpoch;
     private string _reportId = "";
     private int _generation;
+    private int _discardedLogs;
     private long _serial;
     private bool _wasActive;
     private bool _wasUnwritable;
@@ -219,11 +220,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         var cancelsFencing = hasReturned && _stopReason.Length == 0 && HasPendingFencing(changed.View.Cib);
-        if (_localCib is not null || cancelsFencing)
+        if (_localCib is not null || cancelsFencing || _discardedLogs != changed.View.DiscardedLogs)
         {
-            // The stops that this node ran on its own are not in the log. Report a new incarnation, so that all
-            // resources are probed again. That also cancels the fencing that was requested during its absence.
-            _localCib = null;
+            // What this node did on its own is not in the log. Report a new incarnation, so that all resources are
+            // probed again. That also cancels the fencing that was requested during its absence.
+            (_localCib, _discardedLogs) = (null, changed.View.DiscardedLogs);
             PublishLocalStops([]);
             _generation++;
             _results.Clear();

@@ -11,7 +11,8 @@ public sealed partial class ExecutorActor
 
     private CancellationToken EndOf(OperationIntent intent) =>
         intent is { Agent.Class: "ocf", Entry.Interval.Ticks: > 0 }
-            ? (_monitorEnds[intent.Id] = CancellationTokenSource.CreateLinkedTokenSource(_ports.End)).Token : _ports.End;
+            ? (_monitorEnds[intent.Id] = CancellationTokenSource.CreateLinkedTokenSource(_ports.End)).Token
+            : _ports.End;
 
     private void EndIfMonitor(OperationIntent running) => _monitorEnds.GetValueOrDefault(running.Id)?.Cancel();
 

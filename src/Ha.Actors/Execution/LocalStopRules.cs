@@ -33,6 +33,10 @@ public static class LocalStopRules
     /// start the resources without waiting.</summary>
     private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
 
+    /// <summary>The same for an <see cref="UnfencedPair"/>, whose nodes first ask a third party. A node that gets no
+    /// answer is out of its clients' reach, so its copy does little harm.</summary>
+    private static readonly TimeSpan s_pairFormationLimit = TimeSpan.FromSeconds(5);
+
     /// <summary>How long a node without quorum keeps its resources running if <see cref="IsProtectedByFencing"/>. It
     /// covers a spanning tree that converges, or the reboot of a small switch. The engine's detection time is added,
     /// because the nodes can take as long to reconnect.</summary>
@@ -282,8 +286,14 @@ public static class LocalStopRules
     /// one.</remarks>
     public static bool MayWaitForEpoch(ReplicaView view, TimeSpan now) =>
         view.Epoch is EpochState.Inactive inactive && (inactive.IsQuorate || IsOtherHalfDown(view))
-        && (MayOthersTakeOver(view.Cib, view.Hosts) ? now - inactive.Since <= s_unsafeFormationLimit
+        && (MayOthersTakeOver(view.Cib, view.Hosts) ? MayWaitUnfenced(view, now - inactive.Since, now)
             : inactive.HasVotes || now - inactive.Since <= FormationLimit(view));
+
+    // With a quorum device, corosync ends the epoch long before it reports which hosts are left.
+    private static bool MayWaitUnfenced(ReplicaView view, TimeSpan waited, TimeSpan now) =>
+        UnfencedPair.IsOn(view.Cib.Configuration)
+            ? waited <= s_pairFormationLimit || now - view.HostLostAt <= s_pairFormationLimit
+            : waited <= s_unsafeFormationLimit;
 
     // The engine reports no quorum for half of the votes, even if the other half is known to be down. A daemon restart
     // in this half must not stop the resources of the other nodes.

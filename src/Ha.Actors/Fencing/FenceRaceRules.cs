@@ -89,7 +89,8 @@ public static class FenceRaceRules
         var (shared, configuration) = (view with { UnloggedFencing = [] }, view.Cib.Configuration);
         HoconUnits.TryDuration(configuration.Property("priority-fencing-delay") ?? "0", "s", out var configured);
         return ((string[])[view.Self, target])
-            .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node)).Append(configured).Max();
+            .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node))
+            .Append(configured).Max();
     }
 
     // A target whose host is still connected is not in a partition.

@@ -49,6 +49,9 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     public TimeSpan DetectionTime => _configuration?.DetectionTime ?? TimeSpan.Zero;
 
     /// <inheritdoc/>
+    public bool IsCorosync => true;
+
+    /// <inheritdoc/>
     public void Start(Action<LinkEvent> onEvent)
     {
         _onEvent = onEvent;

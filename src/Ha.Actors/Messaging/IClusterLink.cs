@@ -18,6 +18,9 @@ public interface IClusterLink
     /// consensus timeouts, or the embedded engine's <c>lost-after</c>. Zero while it is unknown.</summary>
     TimeSpan DetectionTime => TimeSpan.Zero;
 
+    /// <summary>True if the quorum that the link reports is corosync's, which may come from a quorum device.</summary>
+    bool IsCorosync => false;
+
     /// <summary>Connects, joins the group and starts reporting events from the link's own thread. The link reconnects
     /// automatically after <see cref="LinkEvent.Lost"/>.</summary>
     void Start(Action<LinkEvent> onEvent);

@@ -1,14 +1,15 @@
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
+using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Readiness;
 
 /// <summary>Decides what the other nodes' checks of an address mean for this node's readiness. Pure
 /// functions.</summary>
 /// <remarks>If only those checks fail, the address leaves its node. If they fail on the next node too, it tries one
-/// more, and then returns to the first. The cause is then outside the nodes, or it is the checking node that the address
-/// has moved to. In the second case, the first node was serving its clients.</remarks>
+/// more, and then returns to the first. The cause is then outside the nodes, or it is the checking node that the
+/// address has moved to. In the second case, the first node was serving its clients.</remarks>
 internal static class ReachRules
 {
     private const int MaxNodesTried = 3;
@@ -40,6 +41,12 @@ internal static class ReachRules
         select ResourceReadiness.NotReady($"its check of {one.Endpoint.Resource} fails, and another node's did not: {own.Reason}")
             with { FailsCheck = true }).FirstOrDefault();
 
+    /// <summary>Returns the entry of an address on a node that loses packets to all others, or null.</summary>
+    public static ResourceReadiness? OfPacketLoss(ReadinessInput input) =>
+        PacketLossReport.IsAtFault(input.Cib, input.Self)
+        && VirtualAddresses.Of(input.Cib.Configuration.WithTemplate(input.Primitive)).Any()
+            ? new(ReadinessStates.NotReady, "it loses packets to all other nodes", MustLeave: true) : null;
+
     /// <summary>Returns the state after an observation.</summary>
     public static ReadinessState After(ReadinessState state, ReadinessInput input, TimeSpan now)
     {
@@ -52,7 +59,8 @@ internal static class ReachRules
 
         var since = state.UnreachableSince ?? now;
         var isNew = now - since >= Damping.ReportDelay && state.Unreachable is null or { IsFromLastRun: true };
-        return state with { UnreachableSince = since, Unreachable = isNew ? Finding(input, failure) : state.Unreachable };
+        var finding = isNew ? Finding(input, failure) : state.Unreachable;
+        return state with { UnreachableSince = since, Unreachable = finding };
     }
 
     /// <summary>Returns the node to which the address must now return, or null.</summary>

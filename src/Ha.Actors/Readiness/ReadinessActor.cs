@@ -175,7 +175,8 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
                 Propose(new CibChange.Cleanup(primitive.Id, view.Self, $"{view.Self} may have been repaired"));
                 break;
             case ReadinessEffect.Return back:
-                Propose(MoveRules.Return(view.Cib, primitive.Id, back.Node, view.Seconds(Context.Now, Context.WallClock)));
+                Propose(MoveRules.Return(
+                    view.Cib, primitive.Id, back.Node, view.Seconds(Context.Now, Context.WallClock)));
                 break;
         }
 

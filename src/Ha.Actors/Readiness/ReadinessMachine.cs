@@ -77,8 +77,8 @@ internal static class ReadinessMachine
             MayBeRepaired = state.MayBeRepaired || found.IsNotReady || HaveChanged(state.Entry?.Digests, found.Digests),
         };
         var isChanging = next.Damping.IsChanging(input.Found, now);
-        var entry = (found.IsNotReady ? null : next.Unreachable ?? ReachRules.OfFailingChecker(input))
-            ?? found with { IsChanging = isChanging };
+        var ofNetwork = next.Unreachable ?? ReachRules.OfFailingChecker(input) ?? ReachRules.OfPacketLoss(input);
+        var entry = (found.IsNotReady ? null : ofNetwork) ?? found with { IsChanging = isChanging };
         var hasStoppedCopy = now - next.CopyStoppedAt < s_copyReportTime;
         var isWatched = isChanging || next.StopCopyAt is not null || IsFailingElsewhere(input) || entry.MustLeave;
         next = next with

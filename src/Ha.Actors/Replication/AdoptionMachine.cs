@@ -46,7 +46,9 @@ internal static class AdoptionMachine
             promising.View, promising.Epoch, promising.FenceBasis, promising.Promises, promising.Proposer, baseNode,
                 best,
             null, false, [], HasMissed: false, step.Now);
-        var next = state with { Phase = adopting };
+        var losesLog = state.Local!.Value.NodeId != baseNode
+            && UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null;
+        var next = state with { Phase = adopting, DiscardedLogs = state.DiscardedLogs + (losesLog ? 1 : 0) };
         if (state.Local!.Value.NodeId == baseNode)
         {
             SendBase(step, state, adopting);
@@ -198,11 +200,19 @@ internal static class AdoptionMachine
         && (after < log.CommitIndex || (entries.IsEmpty ? log.HashAt(after)?.Hex != target.Hash
             : log.HashAt(after) is not { } own || ReplicaLog.FirstBroken(own, after, [entries[0]]) is not null));
 
-    // The base lacks entries that this node has committed. That is possible only if another node's disk was restored to
-    // an older state and that node then voted. The newer epoch is what the cluster runs on, so this node follows it.
+    // The base lacks entries that this node has committed. That is possible if both nodes of a pair continued without
+    // fencing, or if another node's disk was restored to an older state and that node then voted. The newer epoch is
+    // what the cluster runs on, so this node follows it.
     private static ReplicaState OnCommittedEntriesLost(
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
+        state = state with { DiscardedLogs = state.DiscardedLogs + 1 };
+        if (UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is { } peer)
+        {
+            step.Log(LogLevel.WarningLevel, $"Both nodes had continued alone. This node now takes the cluster state (CIB) of {peer}, and its resources are probed again.");
+            return CommitMachine.DiscardLog(step, state, adopting.View);
+        }
+
         var reason = state.Log.Committed().Select(entry => entry.Change).OfType<CibChange.SetConfiguration>()
             .LastOrDefault()?.Reason;
         step.Log(

@@ -15,6 +15,7 @@ internal static class ClientProposals
         {
             OnlyInEpoch = propose.OnlyInEpoch,
             IsOwnLeave = propose.IsOwnLeave,
+            NeedsProof = propose.NeedsProof,
         };
         if (TryAnswer(step, state, waiting) || TryFailStale(step, state, waiting))
         {
@@ -33,6 +34,15 @@ internal static class ClientProposals
     /// answered.</summary>
     public static bool TryAnswer(StepContext step, ReplicaState state, WaitingProposal waiting)
     {
+        if (waiting.NeedsProof && UnfencedPairRules.AssumptionOf(state) is { Node: var peer })
+        {
+            // A change that was sent before the split may be in either log, and either may win.
+            step.Answer(waiting.RequestId, waiting.WasSent || state.Log.Requests.ContainsKey(waiting.RequestId)
+                ? new ChangeOutcome.Unknown(waiting.RequestId)
+                : new ChangeOutcome.Fail(UnfencedPairRules.Refusal(peer)));
+            return true;
+        }
+
         if (!state.Log.Requests.TryGetValue(waiting.RequestId, out var index)
             || index > state.Log.CommitIndex
             || state.Epoch is not EpochState.Active active)

@@ -12,6 +12,10 @@ internal static class EpochReasons
     /// <summary>Explains why a daemon that has recorded its clean shutdown is in no epoch.</summary>
     public const string HasLeft = "The ha daemon on this node is stopping and has left the cluster.";
 
+    /// <summary>Returns the journal line of a node of a pair that fails over without fencing.</summary>
+    public static string ContinuingAlone(string peer) =>
+        $"Continuing without {peer}, which is unreachable and may still be running resources, because {UnfencedPair.Option} is set.";
+
     /// <summary>Explains why the engine has no quorum.</summary>
     public static string WithoutQuorum(ReplicaState state)
     {
@@ -54,6 +58,12 @@ internal static class EpochReasons
         {
             // Nodes that were fenced or shut down still count toward the total, and may be the easiest to start.
             return NoQuorum(state, votes, VoteChecks.Missing(state, answered, []));
+        }
+
+        if (state.WasActive && UnfencedPairRules.PeerToAssumeOff(state) is { } peer)
+        {
+            return $"{peer} is unreachable. This node continues alone as soon as its gateway or another third party answers a ping. "
+                + $"If this persists, check this node's network and firewall. If you have verified that {peer} is powered off, run 'ha node confirm-off {peer}'.";
         }
 
         if (state.WasActive && WithoutDaemons(state, missing) is { } waiting)

@@ -40,7 +40,8 @@ internal static class FormationChecks
 
     // Returns true if an epoch of these nodes would have no voter fenced. A witness is never fenced.
     public static bool IsWhole(ReplicaState state, List<uint> present, ValueList<string> basis) =>
-        VoteChecks.Missing(state, present, basis).All(name => Witnesses.Contains(state.Log.Cib.Configuration, name));
+        UnfencedPairRules.AssumedIn(basis) is not null
+        || VoteChecks.Missing(state, present, basis).All(name => Witnesses.Contains(state.Log.Cib.Configuration, name));
 
     // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
     // to no cluster yet, even if it has promised one.
@@ -48,10 +49,12 @@ internal static class FormationChecks
         state.Log.Meta.LogEpoch > 0 && message.Log.Epoch > 0
         && message.ClusterId != state.Log.Meta.ClusterId;
 
-    public static bool IsParticipant(ReplicaPhase phase, uint sender) => phase switch
+    // A node that has discarded its log since its promise has left the formation.
+    public static bool IsParticipant(ReplicaPhase phase, uint sender, ClusterMessage.Status status) => phase switch
     {
         ReplicaPhase.Promising promising => promising.Participants.Contains(sender),
-        ReplicaPhase.Adopting adopting => adopting.Promises.ContainsKey(sender),
+        ReplicaPhase.Adopting adopting => adopting.Promises.TryGetValue(sender, out var promise)
+            && (promise.Log.Epoch == 0 || status.Log.Epoch > 0),
         _ => false,
     };
 
@@ -113,9 +116,20 @@ internal static class FormationChecks
         const long year2020 = 1_577_836_800;
         var statuses = gathering.Statuses.Values;
         var next = 1 + statuses.Select(status => status.Promised).Append(state.Log.Meta.Promised).Max();
+        var clock = step.Config.WallSeconds(step.Now) - year2020;
+        if (basis.IsEmpty || VoteChecks.MayForm(state, voters, []))
+        {
+            return next;
+        }
+
+        if (UnfencedPairRules.AssumedIn(basis) is { } peer)
+        {
+            return UnfencedPairRules.AssumedEpoch(state, step.Config.Self, peer, next);
+        }
+
         var hasFenced = statuses.Any(status => status.WasActive) && (VoteChecks.IsAtLeastHalf(
             state, VoteChecks.Votes(state, voters)) || !LastHostRules.AreOthersConfirmed(state, voters, basis));
-        return basis.IsEmpty || hasFenced || VoteChecks.MayForm(state, voters, [])
-            ? next : Math.Max(next, step.Config.WallSeconds(step.Now) - year2020);
+        return UnfencedPairRules.ProvenEpoch(state, next, clock)
+            ?? (hasFenced ? next : Math.Max(next, UnfencedPairRules.Scaled(clock, next)));
     }
 }

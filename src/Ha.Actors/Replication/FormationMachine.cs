@@ -101,8 +101,8 @@ internal static class FormationMachine
         {
             // The sender needs a new epoch (it was late, restarted or missed an entry), unless it is part of the
             // formation in progress.
-            return FormationChecks.IsParticipant(state.Phase, sender) ? state : OnEpochRequest(
-                step, state, view, sender, message);
+            return FormationChecks.IsParticipant(state.Phase, sender, message)
+                ? state : EpochRequests.OnRequest(step, state, view, sender, message);
         }
 
         if (message.IsQuestion && sender != state.Local?.NodeId && gathering.Statuses.ContainsKey(sender))
@@ -442,6 +442,11 @@ internal static class FormationMachine
                 && state.Quorum?.Nodes.Any(host => state.NameOf(host) == name) is true);
         state = WithObstacle(state, gathering, EpochReasons.WithoutVotes(state, answered, basis));
         gathering = (ReplicaPhase.Gathering)state.Phase;
+        if (UnfencedPairRules.PeerToAssumeOff(state) is { } peer)
+        {
+            return UnfencedPairMachine.AskToContinue(step, state, gathering, peer);
+        }
+
         var missing = VoteChecks.Missing(state, answered, basis)
             .Where(name => name != step.Config.Self && !MayBeRestarting(name))
             .Where(name => !DiskFailureRules.MayBeStopping(step, state, name))
@@ -468,32 +473,4 @@ internal static class FormationMachine
 
     private static ReplicaState WithObstacle(ReplicaState state, ReplicaPhase.Gathering gathering, string obstacle) =>
         gathering.Obstacle == obstacle ? state : state with { Phase = gathering with { Obstacle = obstacle } };
-
-    // Starts a new formation at a member's request, with a rate limit per member. A member that missed a message needs
-    // only a few new epochs. A member that keeps asking is unable to join any epoch and would keep the others from
-    // working, so it is ignored for a while and retries later.
-    private static ReplicaState OnEpochRequest(
-        StepContext step, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)
-    {
-        var before = state.EpochRequests.GetValueOrDefault(sender);
-        var count = before.View != view.Key ? 0
-            : Math.Max(0, before.Count - (int)((step.Now - before.At) / step.Config.EpochRequestInterval));
-        if (count >= step.Config.MaxEpochRequests)
-        {
-            return state;
-        }
-
-        if (count + 1 == step.Config.MaxEpochRequests)
-        {
-            step.Log(
-                LogLevel.WarningLevel,
-                $"{state.NameOf(sender)} keeps failing to join, so its requests to join are now rate-limited. If you use corosync, check that "
-                + "the node's name matches its name in corosync.conf.");
-        }
-
-        var requests = state.EpochRequests.SetItem(sender, new EpochRequestLimit(view.Key, count + 1, step.Now));
-        var next = Gather(step, state with { EpochRequests = requests }, view);
-        return next.Phase is not ReplicaPhase.Gathering gathering ? next
-            : next with { Phase = gathering with { Statuses = gathering.Statuses.SetItem(sender, message) } };
-    }
 }

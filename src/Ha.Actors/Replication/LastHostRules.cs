@@ -5,9 +5,9 @@ namespace Ha.Actors.Replication;
 /// <summary>Decides when the nodes that are left may form an epoch without the votes for one. Pure functions.</summary>
 /// <remarks>
 /// <para>After a reboot, half of the votes may continue if their last epoch already lacked the other half, and its
-/// fence devices report it as off. That half has joined no epoch since, so its log is older and it cannot fence. A clean
-/// shutdown in the log is not enough: after a shutdown of all nodes, each could start alone in turn, and the second
-/// would lack the first one's changes.</para>
+/// fence devices report it as off. That half has joined no epoch since, so its log is older and it cannot fence. A
+/// clean shutdown in the log is not enough: after a shutdown of all nodes, each could start alone in turn, and the
+/// second would lack the first one's changes.</para>
 /// <para>Less than half may continue if an administrator has confirmed that every other voter is off. The fence basis
 /// has a mark for each such node, which older releases take for an unknown name. A majority that is switched on again
 /// and cannot reach these nodes fences them first. With watchdog fencing it would only wait, so marks do not count
@@ -22,17 +22,19 @@ internal static class LastHostRules
 
     /// <summary>Returns the node that an entry of a fence basis is about.</summary>
     public static string NodeOf(string entry) =>
-        entry.StartsWith(MarkPrefix, StringComparison.Ordinal) ? entry[MarkPrefix.Length..] : entry;
+        entry.StartsWith('#') ? entry[(entry.IndexOf(':', StringComparison.Ordinal) + 1)..] : entry;
 
     /// <summary>Returns a fence basis without its marks.</summary>
-    public static ValueList<string> WithoutMarks(ValueList<string> basis) => [.. basis.Where(one => NodeOf(one) == one)];
+    public static ValueList<string> WithoutMarks(ValueList<string> basis) =>
+        [.. basis.Where(one => NodeOf(one) == one)];
 
     /// <summary>True if confirmations can replace the votes of a majority in this cluster.</summary>
     public static bool AcceptsConfirmations(Cib cib) => WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null
         && cib.Status.Nodes.All(node => WatchdogPromise.Of(node) is null);
 
     /// <summary>True if an administrator has confirmed that all voters but these nodes are off.</summary>
-    public static bool AreOthersConfirmed(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> basis) =>
+    public static bool AreOthersConfirmed(
+        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> basis) =>
         VoteChecks.Votes(state, nodes) > 0
         && VoteChecks.Missing(state, nodes, []).All(name => basis.Contains(name) && basis.Contains(MarkOf(name)))
         && AcceptsConfirmations(CommitMachine.CibWithUncommitted(state));
@@ -43,7 +45,10 @@ internal static class LastHostRules
     {
         var (nodes, present) = (promised.ToList(), promised.Select(state.NameOf).ToHashSet(StringComparer.Ordinal));
         var isMinority = !VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, nodes));
-        return [.. (isMinority ? basis : WithoutMarks(basis)).Where(entry => !present.Contains(NodeOf(entry)))];
+        return
+        [
+            .. basis.Where(entry => !present.Contains(NodeOf(entry)) && (isMinority || entry != MarkOf(NodeOf(entry)))),
+        ];
     }
 
     /// <summary>Returns the nodes for which a device's answer "off" lets this newly started daemon continue.</summary>

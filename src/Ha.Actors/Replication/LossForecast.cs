@@ -53,7 +53,8 @@ public sealed class LossForecast(Configuration configuration, ValueList<LinkNode
         }
 
         var isForEpoch = !VoteChecks.MayForm(state, remaining, []);
-        if (isForEpoch && FormationChecks.WhyNotFenced(state, _cib, lost[^1]).Length > 0)
+        if (isForEpoch && !UnfencedPair.IsOn(configuration)
+            && FormationChecks.WhyNotFenced(state, _cib, lost[^1]).Length > 0)
         {
             return LossOutcome.HalfWithoutFencing;
         }

@@ -103,7 +103,8 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
                 Propose(propose);
                 break;
             case ReplicaMessage.FenceBasisConfirmed confirmed:
-                Step(new ReplicaInput.FenceBasisConfirmed(confirmed.Node, confirmed.LogEpoch, confirmed.IsManual));
+                Step(new ReplicaInput.FenceBasisConfirmed(
+                    confirmed.Node, confirmed.LogEpoch, confirmed.IsManual, confirmed.IsAssumed));
                 break;
             case ReplicaMessage.SetUnloggedFencing or LinkEvent.ProblemsChanged or LinkEvent.SilencesChanged:
                 Observe(message);
@@ -269,7 +270,11 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             _parts.RetainSenders(changed.Members);
         }
 
-        _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0) with { Keys = ports.Keys };
+        _config = ports.Config.ScaledTo(ports.Link.DetectionTime, _state?.Nodes.Count ?? 0) with
+        {
+            Keys = ports.Keys,
+            UsesCorosync = ports.Link.IsCorosync,
+        };
         _silences = linkEvent is LinkEvent.Lost ? [] : _silences;
 
         // Messages that were in flight during a membership change may never be delivered back, so reset the send
@@ -319,6 +324,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
             OnlyInEpoch = propose.OnlyInEpoch,
             IsOwnLeave = propose.Change is CibChange.LeaveNode leave && leave.Node == _config.Self,
             EndsMaintenance = MaintenanceRules.IsResume(propose.Change),
+            NeedsProof = UnfencedPairRules.NeedsProof(propose.Change, isFromDaemon: propose.Principal == _config.Self),
         });
     }
 
@@ -448,30 +454,16 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         LogEpoch = state.Log.Meta.LogEpoch,
         PeerProblems = _peerProblems,
         PeersToAskAbout = LastHostRules.PeersToAskAbout(state),
+        AssumedOff = UnfencedPairRules.AssumptionOf(state),
+        DiscardedLogs = state.DiscardedLogs,
         Unwritable = UnwritableOf(state),
         WritableSince = state.WritableSince,
         Silences = _silences,
         UnloggedFencing = _unloggedFencing,
         HostAppearedAt = state.HostAppearedAt,
+        HostLostAt = state.HostLostAt,
         Hosts = state.Quorum?.Nodes.Select(state.NameOf).ToValueList() ?? [],
     };
-
-    private async Task<StoreWrite> Perform(StoreWrite write)
-    {
-        var (store, cancel) = (ports.Store, ports.End);
-        await (write switch
-        {
-            StoreWrite.SavePromise save => store.SaveMeta(save.Meta, cancel),
-            StoreWrite.SaveMeta save => store.SaveMeta(save.Meta, cancel),
-            StoreWrite.AppendEntries append => store.Append(append.Entries, append.Meta, cancel),
-            StoreWrite.AdoptBase adopt =>
-                store.Adopt(adopt.KeepThrough, adopt.Snapshot, adopt.Entries, adopt.Meta, cancel),
-            StoreWrite.CompactTo compact => store.Compact(compact.Snapshot, cancel),
-            StoreWrite.Test => store.TestWrite(cancel),
-            _ => throw new InvalidOperationException($"Unknown log write {write.GetType().Name}."),
-        });
-        return write;
-    }
 
     private abstract record Internal
     {

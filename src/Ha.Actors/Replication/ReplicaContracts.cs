@@ -60,6 +60,9 @@ public sealed record ReplicaView(
     /// <summary>The last time at which a host was added to <see cref="Hosts"/>, on the monotonic clock.</summary>
     public TimeSpan HostAppearedAt { get; init; }
 
+    /// <summary>The last time at which a host was removed from <see cref="Hosts"/>.</summary>
+    public TimeSpan HostLostAt { get; init; }
+
     /// <summary>The engine's node list; empty until the engine has connected.</summary>
     public ValueList<LinkNode> EngineNodes { get; init; } = [];
 
@@ -81,6 +84,12 @@ public sealed record ReplicaView(
 
     /// <summary>See <see cref="LastHostRules.PeersToAskAbout"/>.</summary>
     public ValueList<string> PeersToAskAbout { get; init; } = [];
+
+    /// <summary>The peer that the active epoch only assumes to be off, or null.</summary>
+    public Assumption? AssumedOff { get; init; }
+
+    /// <summary>See <see cref="ReplicaState.DiscardedLogs"/>.</summary>
+    public int DiscardedLogs { get; init; }
 
     /// <summary>True if confirming that all other voters are off lets less than half of the votes continue.</summary>
     public bool AcceptsConfirmations => LastHostRules.AcceptsConfirmations(Cib);
@@ -115,6 +124,11 @@ public sealed record ReplicaView(
     /// <summary>True if this node is the coordinator of an active epoch.</summary>
     public bool IsCoordinator => Epoch is EpochState.Active active && active.Coordinator == Self;
 }
+
+/// <summary>The peer without which a node of an <see cref="UnfencedPair"/> continues.</summary>
+/// <param name="Node">The peer.</param>
+/// <param name="Since">When the epoch began, in Unix seconds.</param>
+public sealed record Assumption(string Node, long Since);
 
 /// <summary>A committed log entry with its decoded change.</summary>
 /// <param name="Epoch">The epoch in which the leader assigned the index.</param>
@@ -197,6 +211,9 @@ public abstract record ReplicaMessage
 
         /// <summary>True if an administrator has confirmed it.</summary>
         public bool IsManual { get; init; }
+
+        /// <summary>True if nothing has confirmed it; see <see cref="UnfencedPairRules"/>.</summary>
+        public bool IsAssumed { get; init; }
     }
 
     /// <summary>Replaces <see cref="ReplicaView.UnloggedFencing"/>.</summary>

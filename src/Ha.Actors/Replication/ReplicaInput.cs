@@ -32,6 +32,9 @@ public abstract record ReplicaInput
 
         /// <summary>True if the change ends the cluster's maintenance mode.</summary>
         public bool EndsMaintenance { get; init; }
+
+        /// <summary>See <see cref="UnfencedPairRules.NeedsProof"/>.</summary>
+        public bool NeedsProof { get; init; }
     }
 
     /// <summary>A write has reached the disk.</summary>
@@ -50,7 +53,8 @@ public abstract record ReplicaInput
 
     /// <summary>A node is confirmed to run no resources; see
     /// <see cref="ReplicaMessage.FenceBasisConfirmed"/>.</summary>
-    public sealed record FenceBasisConfirmed(string Node, long? LogEpoch = null, bool IsManual = false) : ReplicaInput;
+    public sealed record FenceBasisConfirmed(
+        string Node, long? LogEpoch = null, bool IsManual = false, bool IsAssumed = false) : ReplicaInput;
 
     /// <summary>A timer tick, on which timeouts and deadlines are checked.</summary>
     public sealed record TimePassed : ReplicaInput;

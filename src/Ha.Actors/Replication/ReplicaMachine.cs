@@ -61,7 +61,9 @@ public static class ReplicaMachine
             ReplicaInput.FenceBasisConfirmed { LogEpoch: { } epoch } when epoch != state.Log.Meta.LogEpoch =>
                 state.Phase is ReplicaPhase.Gathering stale ? FormationMachine.Gather(step, state, stale.View) : state,
             ReplicaInput.FenceBasisConfirmed { IsManual: true, Node: var node } when node != config.Self =>
-                WithFenceBasis(step, state, [node, LastHostRules.MarkOf(node)]),
+                OnConfirmedOff(step, state, node),
+            ReplicaInput.FenceBasisConfirmed { IsAssumed: true, Node: var peer } =>
+                UnfencedPairMachine.OnAssumedOff(step, state, peer),
             ReplicaInput.FenceBasisConfirmed confirmed => WithFenceBasis(step, state, [confirmed.Node]),
             _ => OnTime(step, state),
         };
@@ -128,6 +130,7 @@ public static class ReplicaMachine
         {
             Quorum = changed,
             HostAppearedAt = changed.Nodes.Except(state.Quorum?.Nodes ?? []).Any() ? step.Now : state.HostAppearedAt,
+            HostLostAt = state.Quorum?.Nodes.Except(changed.Nodes).Any() is true ? step.Now : state.HostLostAt,
         }),
         LinkEvent.Lost lost => OnLost(step, state, lost),
         _ => state,
@@ -192,7 +195,9 @@ public static class ReplicaMachine
         // Count only processes on hosts that the quorum service lists too. Corosync can keep a dead node's process in
         // the group.
         var members = state.Members.Where(member => quorum.Nodes.Contains(member.NodeId)).ToValueList();
-        var isQuorate = quorum.IsQuorate || VoteChecks.MayFormWithFenceBasis(state, members);
+        var needsEngine = step.Config.UsesCorosync
+            && UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null;
+        var isQuorate = quorum.IsQuorate || (!needsEngine && VoteChecks.MayFormWithFenceBasis(state, members));
         var key = $"{ring}|{string.Join(',', members.Select(member => $"{member.NodeId}:{member.ProcessId}"))}";
         var view = new LinkView(key, members, isQuorate);
         if (state.Phase.CurrentView is { } current && current.Key == key && current.IsQuorate == isQuorate)
@@ -222,6 +227,22 @@ public static class ReplicaMachine
         && !missing.IsEmpty && missing.All(status.FenceBasis.Contains)
             ? WithFenceBasis(step, state, status.FenceBasis.Where(one => missing.Contains(LastHostRules.NodeOf(one))))
             : state;
+
+    // A confirmation replaces an assumption, and the next epoch accepts changes again.
+    private static ReplicaState OnConfirmedOff(StepContext step, ReplicaState state, string node)
+    {
+        var meta = state.Log.Meta;
+        if (UnfencedPairRules.AssumedIn(meta.FenceBasis) != node)
+        {
+            return WithFenceBasis(step, state, [node, LastHostRules.MarkOf(node)]);
+        }
+
+        var proven = meta with { FenceBasis = [node] };
+        step.Write(new StoreWrite.SaveMeta(proven));
+        var next = state with { Log = state.Log with { Meta = proven } };
+        return next.Phase.CurrentView is { IsQuorate: true } view
+            ? FormationMachine.Gather(step, next, view) : UpdateView(step, next);
+    }
 
     private static ReplicaState WithFenceBasis(StepContext step, ReplicaState state, IEnumerable<string> entries) =>
         UpdateView(step, entries.Aggregate(state, (next, entry) => FormationMachine.OnFenceBasis(step, next, entry)));

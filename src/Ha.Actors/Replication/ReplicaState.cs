@@ -33,6 +33,9 @@ public sealed record ReplicaConfig(
         };
     }
 
+    /// <summary>See <see cref="IClusterLink.IsCorosync"/>.</summary>
+    public bool UsesCorosync { get; init; }
+
     /// <summary>Signs and verifies log entries; null for an engine without node keys.</summary>
     public IMemberKeys? Keys { get; init; }
 
@@ -227,6 +230,9 @@ public sealed record WaitingProposal(
 
     /// <summary>True if the change records this node's clean shutdown.</summary>
     public bool IsOwnLeave { get; init; }
+
+    /// <summary>See <see cref="UnfencedPairRules.NeedsProof"/>.</summary>
+    public bool NeedsProof { get; init; }
 }
 
 /// <summary>The rate limiter for one member's requests for a new epoch in one view.</summary>
@@ -332,9 +338,15 @@ public sealed record ReplicaState
     /// <summary>The time when the engine last reported a host that it had not reported just before.</summary>
     public TimeSpan HostAppearedAt { get; init; }
 
+    /// <summary>The time when the engine last stopped reporting a host.</summary>
+    public TimeSpan HostLostAt { get; init; }
+
     /// <summary>The offset that converts this node's monotonic clock to the cluster clock (Unix time). Null until the
     /// node learns it from an epoch or a peer.</summary>
     public TimeSpan? Clock { get; init; }
+
+    /// <summary>How often this daemon has given up committed entries for the log of another node.</summary>
+    public int DiscardedLogs { get; init; }
 
     /// <summary>True while a batch of entries is being written.</summary>
     public bool IsAppending { get; init; }

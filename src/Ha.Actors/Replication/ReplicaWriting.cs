@@ -106,4 +106,21 @@ public sealed partial class ReplicaActor
                 $"a write has not finished after {timeout.TotalSeconds:0} s, so the disk is hung or overloaded"));
         }
     }
+
+    private async Task<StoreWrite> Perform(StoreWrite write)
+    {
+        var (store, cancel) = (ports.Store, ports.End);
+        await (write switch
+        {
+            StoreWrite.SavePromise save => store.SaveMeta(save.Meta, cancel),
+            StoreWrite.SaveMeta save => store.SaveMeta(save.Meta, cancel),
+            StoreWrite.AppendEntries append => store.Append(append.Entries, append.Meta, cancel),
+            StoreWrite.AdoptBase adopt =>
+                store.Adopt(adopt.KeepThrough, adopt.Snapshot, adopt.Entries, adopt.Meta, cancel),
+            StoreWrite.CompactTo compact => store.Compact(compact.Snapshot, cancel),
+            StoreWrite.Test => store.TestWrite(cancel),
+            _ => throw new InvalidOperationException($"Unknown log write {write.GetType().Name}."),
+        });
+        return write;
+    }
 }

@@ -91,8 +91,19 @@ internal static class VoteChecks
     {
         state = WithProvenVotes(state);
         var own = Votes(state, nodes);
-        return own >= Quorum(state) || (IsAtLeastHalf(state, own)
-            ? Missing(state, nodes, fenceBasis).IsEmpty : LastHostRules.AreOthersConfirmed(state, nodes, fenceBasis));
+        return own >= Quorum(state) || MayFormWithoutMajority(state, nodes, fenceBasis, own);
+    }
+
+    private static bool MayFormWithoutMajority(
+        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis, int own)
+    {
+        if (!IsAtLeastHalf(state, own))
+        {
+            return LastHostRules.AreOthersConfirmed(state, nodes, fenceBasis);
+        }
+
+        return UnfencedPairRules.AssumedIn(fenceBasis) is null
+            ? Missing(state, nodes, fenceBasis).IsEmpty : UnfencedPairRules.MayFormAlone(state, nodes, fenceBasis);
     }
 
     // A node may hold several changes of votes without knowing that any is committed. A change names the revision that

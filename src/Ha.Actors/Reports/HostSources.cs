@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Reports;
@@ -28,6 +29,11 @@ public static class HostSources
         {
             Interval = s_interval,
         };
+
+    /// <summary>The peers to which the network loses packets.</summary>
+    public static ReportSource PacketLoss { get; } = new ReportSource.Known(PacketLossReport.Attribute, view =>
+        LinkReport.ValueOf(
+            view.PeerProblems.Where(one => one.Kind == PeerProblemKind.PacketLoss).Select(one => one.Node)));
 
     /// <summary>Returns the source that reports a full state directory.</summary>
     public static ReportSource Disk(string directory, Func<Task<long>> freeBytes)

@@ -37,6 +37,7 @@ public static class NodeRecords
         .. OfEveryNode("fencing", SbdReport.Attribute),
         .. RecordKind.Attributes("the daemon", Takeover, ClusterTimeZone.Attribute),
         .. RecordKind.Attributes("the daemon", ThirdPartyReport.Attribute, HolderFinding.Attribute),
+        .. RecordKind.Attributes("the daemon", DoubleRun.Attribute, PacketLossReport.Attribute),
     ];
 
     /// <summary>Returns true if a witness may set the attribute. Two such attributes are public, and no

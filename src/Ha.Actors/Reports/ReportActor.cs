@@ -44,7 +44,7 @@ public sealed class ReportActor(IActorRef replica, string incarnation, IReadOnly
                 break;
             case Observation result:
                 _observed = result.HasFailed ? _observed : _observed.SetItem(result.Source.Name, result.Value);
-                StartInterval(result.Source);
+                StartInterval(result.Source, result.Source.PauseAfter(result.Value));
                 break;
             case IntervalOver over:
                 _polling.Remove(over.Name);
@@ -91,9 +91,9 @@ public sealed class ReportActor(IActorRef replica, string incarnation, IReadOnly
         () => source.Observe(view), value => new Observation(source, value, HasFailed: false),
         _ => new Observation(source, null, HasFailed: true));
 
-    private void StartInterval(ReportSource source)
+    private void StartInterval(ReportSource source, TimeSpan? pause = null)
     {
-        if (source.Interval is { } interval)
+        if ((pause ?? source.Interval) is { } interval)
         {
             Timers.After(source.Name, new IntervalOver(source.Name), interval);
         }
@@ -101,8 +101,8 @@ public sealed class ReportActor(IActorRef replica, string incarnation, IReadOnly
 
     private void Publish(ReportSource source, ReplicaView view)
     {
-        if (view.Epoch is not EpochState.Active epoch || _proposed.ContainsValue(source.Name)
-            || ReportRules.ChangeOf(source, view, _observed) is not { } change)
+        if (view.Epoch is not EpochState.Active epoch || ReportRules.ChangeOf(source, view, _observed) is not { } change
+            || _proposed.ContainsValue(source.Name))
         {
             return;
         }
@@ -120,7 +120,7 @@ public sealed class ReportActor(IActorRef replica, string incarnation, IReadOnly
         });
     }
 
-    private sealed record Observation(ReportSource Source, string? Value, bool HasFailed);
+    private sealed record Observation(ReportSource.Observed Source, string? Value, bool HasFailed);
 
     private sealed record IntervalOver(string Name);
 

@@ -23,6 +23,9 @@ public abstract record ReportSource(string Name)
     {
         /// <summary>Returns false while there is nothing to observe, so that no timer runs.</summary>
         public Func<ReplicaView, bool> IsNeeded { get; init; } = static _ => true;
+
+        /// <summary>Returns the pause that follows an observed value, or null for the usual interval.</summary>
+        public Func<string?, TimeSpan?> PauseAfter { get; init; } = static _ => null;
     }
 
     /// <summary>A cluster option that the coordinator derives. The function returns the change that is due.</summary>

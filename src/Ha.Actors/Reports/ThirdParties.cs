@@ -11,13 +11,20 @@ internal static class ThirdParties
     // Below the delay of a warning, so that the nodes agree before an alert is due.
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
+    // A node without a third party looks for new neighbors this often. It pings the same ones only in each interval.
+    private static readonly TimeSpan s_searchInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>Returns the source of this node's <see cref="ThirdPartyReport"/>.</summary>
-    public static ReportSource Source(IHostNetwork network) =>
-        new ReportSource.Observed(ThirdPartyReport.Attribute, view => Observe(network, view))
+    public static ReportSource Source(IHostNetwork network)
+    {
+        var search = new Search();
+        return new ReportSource.Observed(ThirdPartyReport.Attribute, view => Observe(network, view, search))
         {
             Interval = s_interval,
+            PauseAfter = _ => search.IsOn ? s_searchInterval : null,
             IsNeeded = view => view.IsActive && ThirdPartyRules.AppliesTo(view.Cib.Configuration, view.Self),
         };
+    }
 
     /// <summary>Returns as soon as one of the addresses answers.</summary>
     public static async Task<bool> AnyAnswers(IHostNetwork network, Cib cib, ValueList<string> addresses)
@@ -37,14 +44,29 @@ internal static class ThirdParties
         return false;
     }
 
-    private static async Task<string?> Observe(IHostNetwork network, ReplicaView view)
+    private static async Task<string?> Observe(IHostNetwork network, ReplicaView view, Search search)
     {
         var found = await network.Survey(ThirdPartyRules.VirtualIps(view.Cib.Configuration));
         var candidates = ThirdPartyRules.Candidates(view.Cib, view.Self, found);
-        var answers = await Task.WhenAll(candidates.Select(address => Ask(network, view.Cib, address)));
-        return ThirdPartyRules.Next(view.Cib, view.Self, found, [.. candidates.Where((_, at) => answers[at])]).ToText();
+        var isRepeat = search.IsOn && candidates == search.Asked && ++search.Rounds * s_searchInterval < s_interval;
+        var answers = isRepeat ? [] : await Task.WhenAll(candidates.Select(one => Ask(network, view.Cib, one)));
+        var report = ThirdPartyRules.Next(
+            view.Cib, view.Self, found, [.. candidates.Zip(answers).Where(one => one.Second).Select(one => one.First)]);
+        search.IsOn = report.Known is [] && ThirdPartiesOption.Of(view.Cib.Configuration) is null;
+        (search.Asked, search.Rounds) = (candidates, isRepeat ? search.Rounds : 0);
+        return report.ToText();
     }
 
     private static Task<bool> Ask(IHostNetwork network, Cib cib, string address) =>
         network.Answers(address, isNeighbor: ThirdPartiesOption.Of(cib.Configuration) is null);
+
+    // Only one observation runs at a time.
+    private sealed class Search
+    {
+        public bool IsOn { get; set; }
+
+        public ValueList<string> Asked { get; set; }
+
+        public int Rounds { get; set; }
+    }
 }

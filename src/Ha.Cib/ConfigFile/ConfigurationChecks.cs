@@ -27,6 +27,7 @@ internal static class ConfigurationChecks
         CheckShutdownLock(configuration, diagnostics);
         LostAfterChecks.Check(configuration, diagnostics);
         ThirdPartyChecks.Check(configuration, diagnostics);
+        UnfencedPairChecks.Check(configuration, diagnostics);
         if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {

@@ -82,6 +82,8 @@ public static class PropertyCatalog
             "Delay before fencing the node whose resources have the higher total priority, so that it survives when two nodes try to fence each other"),
         new(ThirdPartiesOption.Name, ValueKind.Text, "", "IP addresses that a node pings to find out whether it can serve clients, or none. "
             + "A node that gets no answer loses a fence race (default: the gateway and neighbors on the network of the virtual IPs)"),
+        new(UnfencedPair.Option, ValueKind.Boolean, "false", "Whether one of two nodes continues when it loses the other, although fencing is disabled. "
+            + "Resources then run twice while the nodes cannot reach each other"),
         new("symmetric-cluster", ValueKind.Boolean, "true", "Whether resources may run on any node by default. If false, they run only where a location constraint allows it"),
         new("stop-all-resources", ValueKind.Boolean, "false", "Whether to stop all resources"),
         new("stop-removed-resources", ValueKind.Boolean, "true", "Whether to stop resources that are removed from the configuration",

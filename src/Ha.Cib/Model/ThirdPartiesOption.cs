@@ -15,7 +15,8 @@ public static class ThirdPartiesOption
     /// <summary>Returns the configured addresses, or null if each node finds its own.</summary>
     public static ValueList<string>? Of(Configuration configuration) =>
         WordsOf(configuration.Property(Name)) is [_, ..] words
-            ? words.Select(word => EndpointText.Address(word)?.ToString()).OfType<string>().Take(MaxAddresses).ToValueList()
+            ? words.Select(word => EndpointText.Address(word)?.ToString()).OfType<string>().Take(MaxAddresses)
+                .ToValueList()
             : (ValueList<string>?)null;
 
     /// <summary>Returns why a value cannot be used, or null if it can.</summary>

@@ -67,6 +67,7 @@ public static class JsonRecords
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(Acknowledgment))]
 [JsonSerializable(typeof(ConditionRecord))]
+[JsonSerializable(typeof(DoubleRun))]
 [JsonSerializable(typeof(PendingPowerOn))]
 [JsonSerializable(typeof(Procedure))]
 [JsonSerializable(typeof(ThirdPartyReport))]

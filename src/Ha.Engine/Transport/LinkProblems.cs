@@ -24,7 +24,8 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
     /// while.</summary>
     public bool IsUnheard { get; init; }
 
-    /// <summary>See <see cref="PacketLoss"/>. It is reported only while the peer or a connection is missing.</summary>
+    /// <summary>See <see cref="PacketLoss"/>. It is reported from the moment at which the peer or a
+    /// connection is missing, and until the loss ends.</summary>
     public bool LosesPackets { get; init; }
 
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
@@ -63,6 +64,10 @@ internal sealed class LinkProblems
         var all = peers.ToList();
         var minDuration = s_minDuration * Math.Pow(EngineTiming.SizeFactor(all.Count), 2);
         var found = all.SelectMany(peer => peer.Links is { } links ? Of(peer.Node, links, port) : []).ToList();
+
+        // Connections that lose packets break and return every few seconds, which is one problem.
+        found.AddRange(Current.Except(found).Where(problem => problem.Kind == PeerProblemKind.PacketLoss
+            && all.Exists(peer => peer.Node == problem.Node && peer.Links is { LosesPackets: true })).ToList());
         _since = found.ToDictionary(problem => problem, problem => _since.GetValueOrDefault(problem, now));
         var before = Current;
         Current = found

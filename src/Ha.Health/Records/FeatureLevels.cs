@@ -48,6 +48,9 @@ internal static class FeatureLevels
     /// <summary>The first level with the senders for pagers. A lower one would take them for programs.</summary>
     public const int Pagers = 4;
 
+    /// <summary>The first level that numbers its epochs as a pair without fencing must.</summary>
+    public const int UnfencedPairs = 4;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -88,6 +91,8 @@ internal static class FeatureLevels
             .Where(one => one.Kind == ProcedureNames.RollingRestart).Select(one => one.Id))),
         new("alerts to Alertmanager and PagerDuty", Pagers, Adds(configuration => configuration.Alerts
             .Where(one => one.Path is Alert.Alertmanager or Alert.PagerDuty).Select(one => one.Id))),
+        new(UnfencedPair.Option, UnfencedPairs, (_, before, after) =>
+            UnfencedPair.IsOn(after.Configuration) && !UnfencedPair.IsOn(before.Configuration)),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
             configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];

@@ -10,7 +10,7 @@ internal static class ClusterConditions
 {
     public static readonly ConditionKind FencingDisabled = new(
         "fencing-disabled", Severity.Warning, "Fencing is off, so a split brain can corrupt data.",
-        "Configure and enable fencing.") { IsChosen = true };
+        "Configure and enable fencing. To accept the risk and be HEALTHY, run `ha conditions ack fencing-disabled`.") { IsChosen = true };
 
     public static readonly ConditionKind StopAll = new(
         "stop-all-resources", Severity.Warning, "A cluster option or a stop of the cluster lets no resource run.",
@@ -29,8 +29,7 @@ internal static class ClusterConditions
         var cib = input.Cib;
         if (!cib.Configuration.IsFencingEnabled)
         {
-            yield return FencingDisabled.Of(
-                "", "Fencing is disabled, so a split brain can corrupt data.", "Set 'fencing-enabled = true' in cluster.conf.");
+            yield return WithoutFencing(cib.Configuration);
         }
 
         if (ShutdownRules.IsClusterStopping(cib))
@@ -51,6 +50,15 @@ internal static class ClusterConditions
             yield return Maintenance.Of(
                 "", "The cluster is in maintenance mode. Resources are not started, stopped or monitored.", "ha resume");
         }
+    }
+
+    private static Condition WithoutFencing(Configuration configuration)
+    {
+        const string text = "Fencing is disabled, so a split brain can corrupt data.";
+        return Acknowledgment.AllOf(configuration).Any(one => one.Key == FencingDisabled.Code)
+            ? (FencingDisabled with { Severity = Severity.Info }).Of("", text)
+            : FencingDisabled.Of(
+                "", text, $"Set 'fencing-enabled = true' in cluster.conf, or accept the risk with 'ha conditions ack {FencingDisabled.Code}'.");
     }
 
     private static bool HasStoppedService(HealthInput input)

@@ -87,6 +87,11 @@ internal static class NodeConditions
     private static Condition Describe(ConditionKind kind, ReplicaView view, NodePlan node)
     {
         var (cib, name) = (view.Cib, node.Name);
+        if (view.AssumedOff?.Node == name)
+        {
+            return UnfencedPairConditions.Assumed(kind, cib.Configuration, name);
+        }
+
         if (node.Code == Cause.OnFailStandby)
         {
             return kind.Of(name, $"{name} is in standby: {node.Reason}", NodeExplanations.CleanupCommand(cib, name));

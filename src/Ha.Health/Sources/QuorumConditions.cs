@@ -4,6 +4,7 @@ using Ha.Health.Alerts;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
+using Ha.InformationBase.Records;
 
 namespace Ha.Health.Sources;
 
@@ -22,11 +23,15 @@ internal static class QuorumConditions
         "link-down", Severity.Warning, "A network link between two members is down.",
         "Repair the link.");
 
+    public static readonly ConditionKind PacketLoss = new(
+        "packet-loss", Severity.Warning, "A node loses packets to all others, so its virtual IPs move away.",
+        "Check the node's cables, its switch ports and `ip -s link`.");
+
     public static IEnumerable<Condition> Of(HealthInput input) => input.View.PeerProblems
         .Select(problem => OfPeer(input.View.Self, problem))
         .Concat(input.View.Epoch is EpochState.Inactive inactive
             ? [WithoutQuorum(input.View, inactive) with { Affected = AwaitingFencing(input, inactive) }]
-            : LinksOfOthers(input.Cib, input.View.Self));
+            : LinksOfOthers(input.Cib, input.View.Self).Concat(LossyNodes(input.Cib)));
 
     /// <summary>Returns the keys of the problems that can keep a node out of the cluster.</summary>
     public static IEnumerable<string> ObstaclesOf(ReplicaView view, string node) => view.PeerProblems
@@ -36,7 +41,15 @@ internal static class QuorumConditions
     private static Condition OfPeer(string self, PeerProblem problem) => problem.Kind == PeerProblemKind.LinkDown
         ? OfLink(Sorted(self, problem.Node), problem.Text, "")
             .CausedBy(NodeConditions.Down.KeyOf(problem.Node), NoQuorum.KeyOf())
-        : PeerProblem.Of(problem.Node, problem.Text) with { Part = OutageEvents.CodeOf(problem.Kind) };
+        : PeerProblem.Of(problem.Node, problem.Text).CausedBy(PacketLoss.KeyOf(problem.Node), PacketLoss.KeyOf(self))
+            with { Part = OutageEvents.CodeOf(problem.Kind) };
+
+    private static IEnumerable<Condition> LossyNodes(Cib cib) =>
+        from node in cib.Status.Nodes
+        where PacketLossReport.IsAtFault(cib, node.Name)
+        select PacketLoss.Of(
+            node.Name, $"{node.Name} loses packets to all other nodes, so its connections break.",
+            $"Check the cables, the switch ports and 'ip -s link' on {node.Name}.");
 
     private static Condition WithoutQuorum(ReplicaView view, EpochState.Inactive inactive)
     {

@@ -10,9 +10,10 @@ namespace Ha.Node.Api;
 /// <summary>Buffers node attributes that agents set while this node has no quorum. Nothing can be committed then, and
 /// an agent that is stopping a service must not block. Local queries see the buffered values, which are committed once
 /// the node is in an active epoch again.</summary>
-/// <remarks>An agent also writes cluster options and other nodes' attributes, for example that a standby is no longer in
-/// sync. It would then acknowledge writes alone, although the other nodes have not learned that. Such a call therefore
-/// fails, until this node is stopping its resources. It then succeeds, and the value is never committed.</remarks>
+/// <remarks>An agent also writes cluster options and other nodes' attributes, for example that a standby is no longer
+/// in sync. It would then acknowledge writes alone, although the other nodes have not learned that. Such a call
+/// therefore fails, until this node is stopping its resources. It then succeeds, and the value is never
+/// committed.</remarks>
 internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
 {
     private readonly Lock _lock = new();
@@ -24,7 +25,7 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
     private bool IsWithoutQuorum => node.View is { IsActive: false } view
         && (!node.Local.StopsBegun.IsEmpty || !HealthRules.IsQuorate(view, node.Local));
 
-    /// <summary>Returns the outcome of an agent's write that must not wait for the cluster, and otherwise null.</summary>
+    /// <summary>Returns the outcome of an agent's write that must not wait for the cluster, or null.</summary>
     public ToolOutcome? AnswerAtOnce(CibChange change, string principal)
     {
         var key = change switch

@@ -60,7 +60,8 @@ internal static class AgentInspection
         found.AddRange(HostWatchdog.Check(configuration, settings));
         found.AddRange(settings.IsEmbedded ? []
             : HostInspection.OfNodeName(NodeSettings.CorosyncFile, settings.Name, new HostReader()));
-        if (!settings.IsEmbedded && configuration.Nodes.Any(node => node.Name == settings.Name))
+        if (!settings.IsEmbedded && configuration.Nodes.Any(node => node.Name == settings.Name)
+            && !UnfencedPair.IsOn(configuration))
         {
             found.AddRange(HostInspection.OfCorosync(NodeSettings.CorosyncFile, new HostReader()));
         }

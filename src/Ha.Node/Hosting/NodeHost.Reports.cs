@@ -24,6 +24,7 @@ internal sealed partial class NodeHost
         .. NodeBuild.Sources(NodeBuild.Version),
         HostSources.Disk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
         HostSources.Links,
+        HostSources.PacketLoss,
         new ReportSource.Known(
             FailingAlerts.Attribute, view => FailingAlerts.TextOf(_deliveries.Failing(view.Cib.Configuration.Alerts))),
         new ReportSource.Known(WebRecords.UrlAttribute, _ => _webUrl),

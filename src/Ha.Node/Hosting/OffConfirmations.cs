@@ -24,12 +24,19 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
 
     // The peers whose power status this daemon has asked for since its last epoch.
     private ValueList<string> _askedAbout;
+    private bool _wasActive;
 
     private ReplicaView View => gateway.View;
 
     /// <summary>Returns the outcome of a confirmation that does not restore quorum yet, and otherwise null.</summary>
     public ChangeOutcome? Intercept(CibChange change, string principal)
     {
+        if (change is CibChange.ConfirmOff { Node: var peer } && View.AssumedOff?.Node == peer)
+        {
+            tellReplica(new ReplicaMessage.FenceBasisConfirmed(peer) { IsManual = true });
+            return null;
+        }
+
         if (change is not CibChange.ConfirmOff off || View.IsActive || ConfirmWithoutQuorum(off.Node) is not { } next)
         {
             return null;
@@ -109,8 +116,9 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
         }
 
         // A peer that is off may have been started alone by an administrator before.
-        var isOutdated = _mayHaveOutdatedLog || _askedAbout.Any(peer => !active.Members.Contains(peer));
-        (_mayHaveOutdatedLog, _askedAbout) = (false, []);
+        var isOutdated = _mayHaveOutdatedLog || _askedAbout.Any(peer => !active.Members.Contains(peer))
+            || (!_wasActive && View.AssumedOff is not null);
+        (_mayHaveOutdatedLog, _askedAbout, _wasActive) = (false, [], true);
         foreach (var database in isOutdated ? DatabaseView.All(View.Cib).Where(one => one.Record is not null) : [])
         {
             var change = new CibChange.SetProperty(

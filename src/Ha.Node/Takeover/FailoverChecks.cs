@@ -100,14 +100,15 @@ internal static class FailoverChecks
         LossOutcome.Minority =>
             "fewer than half of the nodes would remain. HaCluster's quorum does not follow last_man_standing, quorum_votes or a quorum device",
         LossOutcome.HalfWithoutFencing =>
-            "half of the nodes have quorum only after they have fenced the other half, and fencing is disabled. Neither two_node, auto_tie_breaker, quorum_votes nor a quorum device changes that",
+            "half of the nodes have quorum only after they have fenced the other half, and fencing is disabled. "
+                + "Only a pair without a file system on a shared disk can continue without fencing",
         _ => "no remaining node has a fence device that it may use for the failed node",
     };
 
     private static string Fix(Loss loss) => loss.Ours switch
     {
         LossOutcome.EngineWithoutQuorum =>
-            $"in corosync.conf, give each node one vote and remove expected_votes. With two nodes, also set 'two_node: 1' in place of auto_tie_breaker and set up fencing, or {ThirdNode}",
+            $"in corosync.conf, give each node one vote and remove expected_votes. With two nodes, also set 'two_node: 1' in place of auto_tie_breaker, or {ThirdNode}",
         LossOutcome.Minority =>
             "to accept that, remove the setting from corosync.conf. For a quorum device, 'algorithm: ffsplit' with one vote is enough",
         LossOutcome.HalfWithoutFencing => loss.Lost.Count == 1

@@ -66,7 +66,8 @@ internal sealed class ClientFlows(IPEndPoint service, ValueList<string> nodes)
     };
 
     // A FIN alone advances the number by one.
-    private static bool IsData(uint? first, uint current) => first is { } start && unchecked((int)(current - start)) > 1;
+    private static bool IsData(uint? first, uint current) =>
+        first is { } start && unchecked((int)(current - start)) > 1;
 
     private static Segment? Decode(ReadOnlySpan<byte> packet)
     {
@@ -85,7 +86,8 @@ internal sealed class ClientFlows(IPEndPoint service, ValueList<string> nodes)
 
         var tcp = packet[header..];
         var segmentBytes = addressBytes == 4
-            ? BinaryPrimitives.ReadUInt16BigEndian(packet[2..]) - header : BinaryPrimitives.ReadUInt16BigEndian(packet[4..]);
+            ? BinaryPrimitives.ReadUInt16BigEndian(packet[2..]) - header
+            : BinaryPrimitives.ReadUInt16BigEndian(packet[4..]);
         return new Segment(
             new(new IPAddress(packet.Slice(address, addressBytes)), BinaryPrimitives.ReadUInt16BigEndian(tcp)),
             new(
@@ -95,7 +97,8 @@ internal sealed class ClientFlows(IPEndPoint service, ValueList<string> nodes)
             segmentBytes - ((tcp[12] >> 4) * 4));
     }
 
-    private sealed record Segment(IPEndPoint From, IPEndPoint To, uint Sequence, uint Ack, byte Flags, int PayloadBytes);
+    private sealed record Segment(
+        IPEndPoint From, IPEndPoint To, uint Sequence, uint Ack, byte Flags, int PayloadBytes);
 
     // ClientAck and ServerAck are the first acknowledgment numbers that each side has sent.
     private sealed record Flow(

@@ -17,8 +17,26 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
     // Covers one retransmission.
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1.5);
 
+    // Listing the interfaces is slow on a host with many containers, and reading the neighbors is not.
+    private const long InterfaceListMs = 9000;
+
+    private (ValueList<IPAddress> VirtualIps, long At, ClientNetwork Network, string[] Names)? _surveyed;
+
     /// <inheritdoc/>
     public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps) => Task.Run(() =>
+    {
+        var now = TimeProvider.System.GetTimestamp();
+        if (_surveyed is not { } known || known.VirtualIps != virtualIps
+            || TimeProvider.System.GetElapsedTime(known.At, now).TotalMilliseconds > InterfaceListMs)
+        {
+            var (network, names) = ListInterfaces(virtualIps);
+            _surveyed = known = (virtualIps, now, network, names);
+        }
+
+        return known.Network with { Neighbors = [.. Neighbors(File.ReadLines("/proc/net/arp"), known.Names)] };
+    });
+
+    private (ClientNetwork Network, string[] Names) ListInterfaces(ValueList<IPAddress> virtualIps)
     {
         var all = Interfaces().Select(nic => (
             nic.Name, Properties: nic.GetIPProperties(),
@@ -28,12 +46,13 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         var chosen = serving.Count > 0
             ? serving : all.FindAll(nic => nic.Addresses.Exists(one => cluster.Contains(one.Address)));
         var own = chosen.SelectMany(nic => nic.Addresses).ToList();
-        return new ClientNetwork(
+        var network = new ClientNetwork(
             [.. own.Select(one => one.Address.ToString())], [.. own.Select(SubnetOf)],
             [.. chosen.SelectMany(nic => nic.Properties.GatewayAddresses).Select(one => one.Address)
                 .Where(one => !one.Equals(IPAddress.Any) && !one.Equals(IPAddress.IPv6Any)).Select(one => $"{one}")],
-            [.. Neighbors(File.ReadLines("/proc/net/arp"), [.. chosen.Select(nic => nic.Name)])]);
-    });
+            []);
+        return (network, [.. chosen.Select(nic => nic.Name)]);
+    }
 
     /// <inheritdoc/>
     /// <remarks>ARP would not do, because the kernel answers and accepts it even if a firewall drops all IP

@@ -56,7 +56,8 @@ internal static class PacketSockets
         const uint icmpv6 = 58, advertisement = 136, keptBytes = 128;
         return Open(SocketType.Raw, type, device, !isV6 ? [new(Return, 0, 0, keptBytes)] :
         [
-            new(LoadByte, 0, 0, 20), new(IfEqual, 0, 3, icmpv6), new(LoadByte, 0, 0, 54), new(IfEqual, 0, 1, advertisement),
+            new(LoadByte, 0, 0, 20), new(IfEqual, 0, 3, icmpv6), new(LoadByte, 0, 0, 54),
+            new(IfEqual, 0, 1, advertisement),
             new(Return, 0, 0, keptBytes), new(Return, 0, 0, 0),
         ]);
     }

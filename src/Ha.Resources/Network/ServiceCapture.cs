@@ -78,13 +78,14 @@ internal static class ServiceCapture
         }
 
         var holder = NetworkInterface.GetAllNetworkInterfaces()
-            .FirstOrDefault(one => one.GetIPProperties().UnicastAddresses.Any(unicast => unicast.Address.Equals(address)));
+            .FirstOrDefault(one => one.GetIPProperties().UnicastAddresses.Any(its => its.Address.Equals(address)));
         if (holder?.Name == nic.Name)
         {
-            socket.Send(isV6 ? AnnouncementCodec.NeighbourAdvertisement(address, mac) : AnnouncementCodec.GratuitousArp(address, mac));
+            socket.Send(isV6 ? AnnouncementCodec.NeighbourAdvertisement(address, mac)
+                : AnnouncementCodec.GratuitousArp(address, mac));
         }
 
-        return string.Join(':', Convert.ToHexStringLower(other.GetAddressBytes()).Chunk(2).Select(pair => new string(pair)));
+        return string.Join(':', other.GetAddressBytes().Select(part => Convert.ToHexStringLower([part])));
     }
 
     private static async Task Receive(Socket socket, Action<ReadOnlyMemory<byte>> onPacket)

@@ -24,6 +24,9 @@ public sealed class SimulatedLink : IClusterLink
     /// <inheritdoc/>
     public TimeSpan DetectionTime => _network.Faults.DetectionTime;
 
+    /// <inheritdoc/>
+    public bool IsCorosync => _network is SimulatedNetwork;
+
     internal bool IsOpen => _onEvent is not null;
 
     /// <inheritdoc/>

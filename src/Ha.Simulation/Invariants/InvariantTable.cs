@@ -47,6 +47,8 @@ public static class InvariantTable
         ("S60", "a service never moves by itself from a ready node to one that is known not to be", nameof(ServiceScene)),
         ("S61", "a fault that leaves the clients served restarts nothing", nameof(ClientRun)),
         ("S62", "a fault of all nodes moves a service only a few times", nameof(ClientRun)),
+        ("S70", "a service of a pair runs twice only without fencing, and only during a split", nameof(PairRun)),
+        ("S71", "a pair loses no acknowledged change, with or without fencing", nameof(PairRun)),
         ("M1", "adding a node stops no resource", nameof(MembershipRun)),
         ("M2", "a node that has never joined is not fenced", nameof(MembershipRun)),
         ("M3", "every membership change completes, and all nodes end with the same members and votes", nameof(MembershipRun)),
@@ -70,5 +72,6 @@ public static class InvariantTable
         ("L14", "every node ends up unfenced", nameof(StorageChecker)),
         ("L20", "a service ends on a ready node if there is one", nameof(ClientRun)),
         ("L21", "a service returns without an administrator when its fault has ended", nameof(ClientRun)),
+        ("L22", "of two nodes that lose each other, the one that can serve does", nameof(PairRun)),
     ];
 }

@@ -64,9 +64,9 @@ public sealed class ClientRun : IDisposable
         _scene.Wait(5);
 
         // A service that only other nodes cannot reach tries three hosts, which may not include one that works. A host
-        // with a small MTU cannot check another.
+        // with a small MTU cannot check another, so a pair needs clients to tell which of the two is faulty.
         var showsOnlyRemotely = _fault is ServiceFault.Firewall or ServiceFault.SmallMtu;
-        var mostBroken = _fault == ServiceFault.Firewall ? 2 : 1;
+        var mostBroken = _fault == ServiceFault.Firewall ? 2 : Service.HasClients || hosts.Count > 2 ? 1 : 0;
         if (broken.Count < hosts.Count && (!showsOnlyRemotely || (broken.Count <= mostBroken && !isDisturbed)))
         {
             _scene.Expect("L20: clients are not served, although a node is ready,", 60 + (30 * broken.Count), () => Service.ServesClients);
@@ -93,7 +93,8 @@ public sealed class ClientRun : IDisposable
     {
         ServiceFault.MissingProgram or ServiceFault.BrokenCheck => true,
         ServiceFault.AdmitsOnlyClients => Service.HasClients || !broken.Contains(holder),
-        ServiceFault.SmallMtu => !broken.Contains(holder) && (Service.HasClients || broken.Count + 1 < _scene.Hosts.Count),
+        ServiceFault.SmallMtu =>
+            !broken.Contains(holder) && (Service.HasClients || broken.Count + 1 < _scene.Hosts.Count),
         _ => !broken.Contains(holder),
     };
 

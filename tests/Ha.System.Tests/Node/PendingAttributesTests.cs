@@ -45,6 +45,27 @@ public sealed class PendingAttributesTests
     }
 
     [Fact]
+    public async Task An_agent_that_demotes_without_quorum_may_write_any_attribute_but_none_is_committed()
+    {
+        await using var node = await TestNode.Start();
+        using var http = ApiPeer.Client(node.Socket);
+        async Task<string> Ask(string words)
+        {
+            using var body = new ByteArrayContent(Encoding.UTF8.GetBytes(words.Replace(' ', '\0')));
+            using var answer = await http.PostAsync("v1/tool", body);
+            return await answer.Content.ReadAsStringAsync();
+        }
+
+        const string attribute = "crm_attribute db -l forever -N n2 -n db-data";
+        node.Become(node.View.Cib, new EpochState.Inactive("no quorum", IsQuorate: false, TimeSpan.Zero));
+        Assert.StartsWith("1 ", await Ask($"{attribute} -v DISCONNECT"), StringComparison.Ordinal);
+        node.Local = node.Local with { StopsBegun = ["db"] };
+        Assert.Equal("0 0\n", await Ask($"{attribute} -v DISCONNECT"));
+        Assert.EndsWith("\nDISCONNECT\n", await Ask($"{attribute} -G -q"), StringComparison.Ordinal);
+        Assert.Empty(node.Proposed);
+    }
+
+    [Fact]
     public async Task What_others_changed_for_ever_meanwhile_stays()
     {
         await using var node = await TestNode.Start();

@@ -34,6 +34,8 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
 
     public ReplicaView View { get; private set; }
 
+    public Ha.Health.Facts.LocalFacts Local { get; set; } = Ha.Health.Facts.LocalFacts.None;
+
     public string Socket => Path.Combine(_folder, "api.sock");
 
     /// <summary>A folder for files of the test.</summary>

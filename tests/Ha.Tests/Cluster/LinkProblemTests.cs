@@ -77,6 +77,16 @@ public sealed class LinkProblemTests
         Assert.Equal(isReported ? [PeerProblemKind.PacketLoss] : [], problems.Current.Select(one => one.Kind));
     }
 
+    [Fact]
+    public void Packet_loss_is_one_problem_although_the_connections_return()
+    {
+        var (problems, whole) = (new LinkProblems(), new PeerLinks(1, 1, []));
+        problems.Update([("n2", whole with { Outbound = 0, LosesPackets = true })], 5490, TimeSpan.Zero);
+        Assert.False(problems.Update([("n2", whole with { LosesPackets = true })], 5490, TimeSpan.FromSeconds(5)));
+        problems.Update([("n2", whole)], 5490, TimeSpan.FromSeconds(40));
+        Assert.Empty(problems.Current);
+    }
+
     // Each letter is a second: all is delivered (.), some is retransmitted (r), or nothing is acknowledged (x).
     [Theory]
     [InlineData("..........rr.xr", true)]

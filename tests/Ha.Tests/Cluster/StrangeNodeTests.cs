@@ -105,7 +105,9 @@ public sealed class StrangeNodeTests
     }
 
     [Theory]
-    [InlineData(3, "No quorum: 1 of 3 votes, 2 required. Start ha on n2 or n3, or repair the network. If the missing hosts are permanently lost, see 'ha cluster recover --help'.")]
+    [InlineData(3, "No quorum: 1 of 3 votes, 2 required. Start ha on n2 or n3, or repair the network. "
+        + "If you have verified that all missing hosts are powered off, see 'ha node confirm-off --help'. "
+        + "If the missing hosts are permanently lost, see 'ha cluster recover --help'.")]
     [InlineData(2, "n2 is unreachable and must be fenced before its resources can fail over. If you have verified that it is powered off, run 'ha node confirm-off n2'.")]
     public void An_engine_with_quorum_and_too_few_votes_is_no_riddle(int count, string expected)
     {

@@ -32,6 +32,11 @@ public sealed class ConditionTests
             world => world.PeerProblems = [new PeerProblem("n2", PeerProblemKind.NoHeartbeat, "silent")],
             world => world.PeerProblems = []),
         ["link-down/n2/n3"] = Attribute(LinkReport.Attribute, "n2"),
+        ["packet-loss/n3"] = Commands("transient n1 #packet-loss n3; transient n2 #packet-loss n3", "transient n2 #packet-loss n1"),
+        ["ran-twice"] = new(
+            world => world.Apply(new CibChange.SetAttribute(
+                "n1", DoubleRun.Attribute, new DoubleRun(world.Now - 9, world.Now, ["web"]).ToText(), false, "")),
+            world => world.Do("pass 600")),
         ["fencing-failed/n3"] = new(FailFencing, world => world.Do("confirm-off n3")),
         ["watchdog-missing/n3"] = File("fencing.power.targets = [n1, n2], cluster.properties.fencing-watchdog-timeout = 30s"),
         ["fence-device-missing"] = Commands("meta power target-role Stopped", "meta power target-role -"),
@@ -191,6 +196,20 @@ public sealed class ConditionTests
         Assert.All(
             status.Resources.SelectMany(StatusView.WithMembers),
             row => Assert.Equal(StatusView.WithMembers(row).Any(one => named.Contains(one.Id)), row.Down));
+    }
+
+    [Fact]
+    public void Blocked_writes_do_not_end_when_only_the_daemon_of_a_replica_has_started()
+    {
+        var world = new HealthWorld(Database);
+        world.Set("postgresql-record-db", "5 7 n1 1 2:0/0 n2");
+        world.Do("transient n1 master-db 1000; transient n1 postgresql-primary-db ready; settle");
+        world.Apply(new CibChange.ReportNode("n2", "restarted", [], world.Cib.Status.Sequence, world.Now));
+        bool IsBlocked() => world.Status.Conditions!.Any(one => one.Key == "database-writes-blocked/db");
+        Assert.False(IsBlocked());
+        world.Apply(new ConditionRecord("resource-down/db", "resource-down", "db", "", "critical", 0, "", "text", "")
+            .Store(world.Cib.Configuration));
+        Assert.True(IsBlocked());
     }
 
     private static Case Found(string verdict)

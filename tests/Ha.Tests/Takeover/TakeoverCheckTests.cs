@@ -45,8 +45,8 @@ public sealed class TakeoverCheckTests
         var taken = import.WithState(ClusterFileReader.ReadText(import.Text).Configuration!);
         var back = PacemakerView.Of(Cib.Empty with { Configuration = taken }).Configuration;
         Assert.Equal(
-            ["cib-bootstrap-options stonith-enabled", "redis_replication kv_REPL_INFO"],
-            back.Properties.Select(set => $"{set.Id} {set.Values.Single().Name}"));
+            ["cib-bootstrap-options failover-without-fencing stonith-enabled", "redis_replication kv_REPL_INFO"],
+            back.Properties.Select(set => $"{set.Id} {string.Join(' ', set.Values.Select(one => one.Name).Order())}"));
         Assert.Equal(
             ["rack", "master-kv", "standby"], back.Nodes[0].Attributes.Single().Values.Select(one => one.Name));
         Assert.Equal("cli-prefer-kv", back.Constraints.Single().Id);

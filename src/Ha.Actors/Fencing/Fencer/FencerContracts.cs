@@ -33,6 +33,8 @@ internal abstract record FencerInput
 
     public sealed record PowerQuestionDue(PowerQuestion Question) : FencerInput;
 
+    public sealed record ThirdPartiesDue : FencerInput;
+
     public sealed record SwitchOnDue(string Target) : FencerInput;
 
     public sealed record ReportWaitOver(string Target) : FencerInput;

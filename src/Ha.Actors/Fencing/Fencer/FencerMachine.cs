@@ -53,6 +53,9 @@ internal static class FencerMachine
             case FencerInput.ThirdPartiesAnswered answer:
                 FormationFencing.OnThirdPartiesAnswer(step, answer.Reach);
                 break;
+            case FencerInput.ThirdPartiesDue:
+                FormationFencing.BeginNeeded(step);
+                break;
             case FencerInput.PowerQuestionDue due:
                 FormationFencing.AskPower(step, due.Question);
                 break;

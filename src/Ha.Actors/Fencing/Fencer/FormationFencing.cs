@@ -29,6 +29,12 @@ internal static class FormationFencing
             return;
         }
 
+        if (UnfencedPair.IsOn(configuration))
+        {
+            UnfencedPeer.Ask(step);
+            return;
+        }
+
         // A host that is off cannot race.
         var mayRace = IdleTargets(step).Exists(target => step.View.SilenceOf(target).ReportedOffBy.Length == 0);
         if (!mayRace || ThirdPartyRules.ForRace(step.Cib, step.Self) is not [_, ..] addresses)
@@ -45,6 +51,12 @@ internal static class FormationFencing
     public static void OnThirdPartiesAnswer(FencerStep step, Reach reach)
     {
         step.State = step.State with { IsAskingThirdParties = false };
+        if (UnfencedPair.IsOn(step.Cib.Configuration))
+        {
+            UnfencedPeer.OnAnswer(step, reach);
+            return;
+        }
+
         IdleTargets(step).ForEach(target => Begin(step, target, reach));
     }
 
@@ -130,7 +142,8 @@ internal static class FormationFencing
         var backupDelay = FenceRaceRules.BackupDelay(view, target);
         var offBy = view.SilenceOf(target).ReportedOffBy;
         var hasCarrier = reach != Reach.Unknown || step.Context.HasCarrier();
-        var delay = priorityDelay ?? (offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, hasCarrier));
+        var delay = priorityDelay
+            ?? (offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, hasCarrier));
         var isCutOff = reach == Reach.No && offBy.Length == 0;
         delay += isCutOff ? FenceRaceRules.CutOffDelay(view, target) : TimeSpan.Zero;
         var job = new FencingJob(NewJobId(step), request, IsForEpoch: true, Plan(step, request, offBy))

@@ -61,7 +61,7 @@ public static class CibImport
             Tags = tags,
             Alerts = imported.Alerts,
         };
-        configuration = ImportedKeys.AddTo(configuration, original, notes);
+        configuration = WithFailoverOfPair(ImportedKeys.AddTo(configuration, original, notes));
         var text = ClusterFileWriter.Write(configuration);
         var problems = ClusterFileReader.ReadText(text, agents: agents).Diagnostics
             .Where(item => item.Severity == Severity.Error).ToList();
@@ -82,13 +82,24 @@ public static class CibImport
     };
 
     // Pacemaker leaves a resource stopped when failures have banned it from every node.
-    private static ValueList<AttributeSet> WithoutRetries(ValueList<AttributeSet> defaults)
+    private static ValueList<AttributeSet> WithoutRetries(ValueList<AttributeSet> defaults) =>
+        WithDefault(defaults, "rsc-defaults", new NameValue("keep-retrying", "false"));
+
+    // Pacemaker's pairs fail over without fencing, unless corosync denies quorum, which then holds here too.
+    private static Configuration WithFailoverOfPair(Configuration configuration) =>
+        !UnfencedPair.IsPair(configuration) || UnfencedPair.OnSharedDisk(configuration).Any() ? configuration
+            : configuration with
+            {
+                Properties = WithDefault(
+                    configuration.Properties, "cluster-options", new NameValue(UnfencedPair.Option, "true")),
+            };
+
+    private static ValueList<AttributeSet> WithDefault(ValueList<AttributeSet> sets, string id, NameValue setting)
     {
-        var setting = new NameValue("keep-retrying", "false");
-        var plain = defaults.FirstOrDefault(set => set is { Id: "rsc-defaults", Rule: null });
-        return defaults.FindFirst(setting.Name) is not null ? defaults
-            : plain is null ? [AttributeSet.Of("rsc-defaults", [setting]), .. defaults]
-            : [.. defaults.Select(set => set == plain ? set with { Values = set.Values.Add(setting) } : set)];
+        var plain = sets.FirstOrDefault(set => set.Id == id && set.Rule is null);
+        return sets.FindFirst(setting.Name) is not null ? sets
+            : plain is null ? [AttributeSet.Of(id, [setting]), .. sets]
+            : [.. sets.Select(set => set == plain ? set with { Values = set.Values.Add(setting) } : set)];
     }
 
     private static ValueList<AttributeSet> Defaults(Configuration original, (string Option, string Name)[] names)

@@ -19,7 +19,8 @@ internal static class RecipeFencing
         {
             case "none":
                 draft.Steps.Add("Configure fencing before you store data in this cluster. Without it, a network failure can start the service on two nodes at once.");
-                return "# Fencing is disabled. This is safe only for a test cluster.\ncluster.properties.fencing-enabled = false\n";
+                return "# Fencing is disabled. This is safe only for a test cluster.\ncluster.properties.fencing-enabled = false\n"
+                    + (request is { Nodes.Count: 2, Witnesses: 0, Recipe.Name: not "shared-disk" } ? OfferFailover(draft) : "");
             case "watchdog":
                 return Watchdog(draft);
             case StorageFencing.ScsiAgent or StorageFencing.MultipathAgent:
@@ -50,6 +51,13 @@ internal static class RecipeFencing
         return "# Fencing (STONITH): a failed node is powered off before its resources start elsewhere.\n"
             + $"# Run 'ha agent describe {agent}' for all parameters, and 'ha fence test' after you apply this file.\n"
             + (isPerNode ? PerNode(request, agent, isBmc, shared, draft) : OneDevice(request, agent, shared));
+    }
+
+    private static string OfferFailover(RecipeDraft draft)
+    {
+        draft.Steps.Add($"Two nodes without fencing fail over only after 'ha node confirm-off'. For an automatic failover, remove the # before {UnfencedPair.Option} in the file.");
+        return "# With the next line, a node that loses its peer continues alone. During a split, both run the service.\n"
+            + $"# cluster.properties.{UnfencedPair.Option} = true\n";
     }
 
     private static string Watchdog(RecipeDraft draft)

@@ -54,6 +54,8 @@ internal static class PromotionCauses
         var score = node is null ? null : PromotionScores.Of(run, instance, node);
         return score switch
         {
+            null when PromotionScores.AwaitedPeer(run, instance) is { } peer => new Why(
+                Cause.NoPromotionScore, $"{peer} may still be running the primary. If you have verified that {peer} is powered off, run 'ha node confirm-off {peer}'"),
             null => new Why(
                 Cause.NoPromotionScore, $"the agent has set no promotion score on {node?.Name ?? "any node"}, and an instance without a score is not promoted"),
             < 0 => new Why(

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Scheduling.Placement;
@@ -72,7 +73,7 @@ internal static class PromotionScores
             return sum;
         }
 
-        if (!Applies(run, instance, node))
+        if (!Applies(run, instance, node) || AwaitedPeer(run, instance) is not null)
         {
             return null;
         }
@@ -89,6 +90,13 @@ internal static class PromotionScores
             : IsAwaitingScore(run, instance, node) ? Scores.Infinity
             : null;
     }
+
+    /// <summary>Returns the node that must be confirmed off before a built-in database is promoted, or null. Without
+    /// fencing, that node may be running the primary.</summary>
+    public static string? AwaitedPeer(PolicyRun run, PolicyResource instance) =>
+        instance is { Role: not Role.Promoted, Agent: { Class: "ha", Type: var type } } && run.IsLive
+        && !run.Options.IsFencingEnabled && UnfencedPair.DatabaseTypes.Contains(type)
+            ? UnfencedPair.LostPeer(run.Cib) : null;
 
     // True if the node's promotion score applies to this instance. In an anonymous clone, the score belongs to the
     // instance that is active on the node. If none is, it applies to any instance once the clone has been probed there.

@@ -100,7 +100,8 @@ internal static class AnnouncementCodec
     public static PhysicalAddress? ClaimOf(ReadOnlySpan<byte> frame, IPAddress address)
     {
         var claimed = address.GetAddressBytes();
-        var (type, at) = claimed.Length == 4 ? (ArpType, EthernetBytes + 14) : (Ipv6Type, EthernetBytes + Ipv6HeaderBytes + 8);
+        var (type, at) = claimed.Length == 4
+            ? (ArpType, EthernetBytes + 14) : (Ipv6Type, EthernetBytes + Ipv6HeaderBytes + 8);
         var isClaim = frame.Length >= at + claimed.Length && BinaryPrimitives.ReadUInt16BigEndian(frame[12..]) == type
             && (type == ArpType || frame[at - 8] == 136) && frame.Slice(at, claimed.Length).SequenceEqual(claimed);
         return isClaim ? new PhysicalAddress(frame.Slice(6, 6).ToArray()) : null;

@@ -1,0 +1,31 @@
+using Ha.InformationBase.Model;
+
+namespace Ha.InformationBase.Records;
+
+/// <summary>A node's report of the peers to which the network loses so many packets that connections break.</summary>
+public static class PacketLossReport
+{
+    /// <summary>The transient node attribute that holds the peers' names, separated by spaces.</summary>
+    public const string Attribute = "#packet-loss";
+
+    /// <summary>True if the paths from a node to all other members lose packets, and a path between two of those does
+    /// not. Two nodes cannot tell at which end the fault is.</summary>
+    public static bool IsAtFault(Cib cib, string node)
+    {
+        if (!cib.Status.Nodes.Any(state => PeersOf(state).Length > 0) || cib.Status.Find(node) is not { } own)
+        {
+            return false;
+        }
+
+        // The daemons keep leaving and joining meanwhile.
+        var others = cib.Status.Nodes.Where(state => state.IsMember == true && state.Name != node).ToList();
+        return others.TrueForAll(other => IsLossy(own, other))
+            && others.Exists(one => others.Exists(other => other.Name != one.Name && !IsLossy(one, other)));
+    }
+
+    private static bool IsLossy(NodeState one, NodeState other) =>
+        PeersOf(one).Contains(other.Name) || PeersOf(other).Contains(one.Name);
+
+    private static string[] PeersOf(NodeState state) =>
+        state.Attributes.FindFirst(Attribute)?.Value?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+}

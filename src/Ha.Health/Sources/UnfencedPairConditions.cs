@@ -1,0 +1,38 @@
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Policy;
+
+namespace Ha.Health.Sources;
+
+/// <summary>What follows when a node of a pair has continued without fencing.</summary>
+internal static class UnfencedPairConditions
+{
+    public static readonly ConditionKind RanTwice = new(
+        "ran-twice", Severity.Warning, "Resources ran on both nodes during a split. It is shown for ten minutes.",
+        "Check the data of those resources, and find out why the nodes lost contact.");
+
+    private const int ShownSeconds = 600;
+
+    // Each node that was alone reports. Nothing ran twice before the later of them continued.
+    public static IEnumerable<Condition> Of(HealthInput input) =>
+        from report in input.Cib.Status.Nodes.Select(DoubleRun.Of).OfType<DoubleRun>()
+            .OrderByDescending(one => one.Since).Take(1)
+        where input.Now - report.Until < ShownSeconds
+        select RanTwice.Of(
+            "",
+            $"{CauseText.Join(report.Resources)} ran on both nodes for about {Length(report.Until - report.Since)}, because the nodes had lost contact and there is no fencing.",
+            "The cluster keeps one copy. Check the data that clients may have written to the other, and the network between the nodes.");
+
+    /// <summary>Returns the description of a peer that this node only assumes to be off.</summary>
+    public static Condition Assumed(ConditionKind kind, Configuration configuration, string peer)
+    {
+        var hasDatabase = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Any(one => one.Agent is { Class: "ha", Type: var type } && UnfencedPair.DatabaseTypes.Contains(type));
+        return kind.Of(
+            peer,
+            $"{peer} is unreachable, and may still be running resources. Until it returns, configuration changes are refused{(hasDatabase ? ", and no database is promoted" : "")}.",
+            $"Power on {peer}, or repair its network. If you have verified that it is powered off, run 'ha node confirm-off {peer}'.");
+    }
+
+    private static string Length(long seconds) => seconds < 120 ? $"{Math.Max(seconds, 1)} s" : $"{seconds / 60} minutes";
+}
