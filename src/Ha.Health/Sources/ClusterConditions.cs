@@ -10,7 +10,7 @@ internal static class ClusterConditions
 {
     public static readonly ConditionKind FencingDisabled = new(
         "fencing-disabled", Severity.Warning, "Fencing is off, so a split brain can corrupt data.",
-        "Configure and enable fencing. To accept the risk and be HEALTHY, run `ha conditions ack fencing-disabled`.") { IsChosen = true };
+        "Configure and enable fencing. Or acknowledge the risk, which makes the cluster HEALTHY.") { IsChosen = true };
 
     public static readonly ConditionKind StopAll = new(
         "stop-all-resources", Severity.Warning, "A cluster option or a stop of the cluster lets no resource run.",

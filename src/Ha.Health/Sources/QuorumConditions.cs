@@ -25,7 +25,7 @@ internal static class QuorumConditions
 
     public static readonly ConditionKind PacketLoss = new(
         "packet-loss", Severity.Warning, "A node loses packets to all others, so its virtual IPs move away.",
-        "Check the node's cables, its switch ports and `ip -s link`.");
+        "Check the node's cables, network cards and switch ports.");
 
     public static IEnumerable<Condition> Of(HealthInput input) => input.View.PeerProblems
         .Select(problem => OfPeer(input.View.Self, problem))
