@@ -31,8 +31,8 @@ internal static class EpochReasons
 
     /// <summary>The advice for a two-node cluster whose corosync.conf lacks <c>two_node: 1</c>.</summary>
     public static string TwoNodeAdvice =>
-        "corosync.conf lists two nodes but does not set two_node, so neither node has quorum without the other. "
-        + "Add 'two_node: 1' to its quorum section on both hosts, then run 'corosync-cfgtool -R'.";
+        "corosync.conf lists two nodes but does not set two_node, so a node that is alone has quorum only with the vote of a quorum device. "
+        + "If you have one, check it with 'corosync-qdevice-tool -s'. Otherwise, add 'two_node: 1' to the quorum section on both hosts, then run 'corosync-cfgtool -R'.";
 
     /// <summary>Explains why the members have too few votes although the engine reports quorum.</summary>
     /// <param name="state">The replica's state.</param>

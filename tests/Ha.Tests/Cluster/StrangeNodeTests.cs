@@ -88,7 +88,7 @@ public sealed class StrangeNodeTests
         world.Crash(2);
         world.Tick(TimeSpan.FromSeconds(30));
         Assert.False(world[1].IsActive);
-        Assert.Contains("Add 'two_node: 1' to its quorum section", ReasonOf(world, 1), StringComparison.Ordinal);
+        Assert.Contains("add 'two_node: 1' to the quorum section", ReasonOf(world, 1), StringComparison.Ordinal);
         Assert.EndsWith("'ha node confirm-off n2'.", ReasonOf(world, 1), StringComparison.Ordinal);
         world.ConfirmOff(1, "n2");
         world.Tick(TimeSpan.FromSeconds(15));
