@@ -89,7 +89,7 @@ internal static class NodeConditions
         var (cib, name) = (view.Cib, node.Name);
         if (view.AssumedOff?.Node == name)
         {
-            return UnfencedPairConditions.Assumed(kind, cib.Configuration, name);
+            return UnfencedPairConditions.Assumed(kind, view, name);
         }
 
         if (node.Code == Cause.OnFailStandby)

@@ -1,3 +1,4 @@
+using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -24,13 +25,18 @@ internal static class UnfencedPairConditions
             "The cluster keeps one copy. Check the data that clients may have written to the other, and the network between the nodes.");
 
     /// <summary>Returns the description of a peer that this node only assumes to be off.</summary>
-    public static Condition Assumed(ConditionKind kind, Configuration configuration, string peer)
+    public static Condition Assumed(ConditionKind kind, ReplicaView view, string peer)
     {
-        var hasDatabase = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+        var hasDatabase = view.Cib.Configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Any(one => one.Agent is { Class: "ha", Type: var type } && UnfencedPair.DatabaseTypes.Contains(type));
+        var effect = $"Until it returns, configuration changes are refused{(hasDatabase ? ", and no database is promoted" : "")}.";
+        if (view.Hosts.Contains(peer))
+        {
+            return kind.Of(peer, $"{peer} is up, but its ha daemon has not joined. {effect}", $"Run 'systemctl start ha' on {peer}.");
+        }
+
         return kind.Of(
-            peer,
-            $"{peer} is unreachable, and may still be running resources. Until it returns, configuration changes are refused{(hasDatabase ? ", and no database is promoted" : "")}.",
+            peer, $"{peer} is unreachable, and may still be running resources. {effect}",
             $"Power on {peer}, or repair its network. If you have verified that it is powered off, run 'ha node confirm-off {peer}'.");
     }
 
