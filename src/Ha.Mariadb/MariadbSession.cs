@@ -25,7 +25,7 @@ internal sealed class MariadbSession : IDisposable
     /// <summary>Connects through the Unix socket as the server's own account, which the server authenticates by peer
     /// credentials.</summary>
     /// <exception cref="MySqlException">The server rejects the login or is not ready.</exception>
-    public static Task<MariadbSession> Open(MariadbSettings settings, ServerAccount account) =>
+    public static Task<MariadbSession> Open(MariadbSettings settings, ServerAccount account, uint timeoutSeconds = 2) =>
         PeerRelay.Open(account, settings.Socket, async path =>
     {
         var connection = new MySqlConnection(new MySqlConnectionStringBuilder
@@ -35,8 +35,8 @@ internal sealed class MariadbSession : IDisposable
             UserID = settings.User,
             Pooling = false,
             AutoEnlist = false,
-            ConnectionTimeout = 2,
-            DefaultCommandTimeout = 2,
+            ConnectionTimeout = timeoutSeconds,
+            DefaultCommandTimeout = timeoutSeconds,
             CancellationTimeout = -1,
             SslMode = MySqlSslMode.None,
             AllowUserVariables = true,

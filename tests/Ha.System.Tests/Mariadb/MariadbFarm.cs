@@ -199,9 +199,10 @@ internal sealed class MariadbFarm : IDisposable
         return session;
     }
 
+    // A busy machine exceeds the agent's limit for a login, which is not what these sessions test.
     private Task<MariadbSession> Session(string node) => MariadbSession.Open(
         MariadbSettings.Read(ValueMap<string>.Of([new("socket", Path.Combine(_folder, node + ".sock"))])).Settings!,
-        ServerAccount.Find(User).Account!);
+        ServerAccount.Find(User).Account!, timeoutSeconds: 30);
 
     /// <summary>Waits for a state. A server that refuses a connection or a query has not reached it yet.</summary>
     public Task Until(string what, Func<Task<bool>> holds)
