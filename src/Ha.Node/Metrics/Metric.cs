@@ -108,6 +108,12 @@ internal static class ClusterMetrics
     public static readonly Metric Memory = new("ha.process.memory", "Resident memory of the ha daemon, in bytes", "By");
     public static readonly Metric Processor = new("ha.process.cpu", "CPU time of the ha daemon, in seconds", "s", IsCounter: true);
 
+    public static readonly Metric Heap = new(
+        "ha.process.heap", "Memory that the ha daemon's heap occupies, including garbage, in bytes", "By");
+
+    public static readonly Metric LiveHeap = new(
+        "ha.process.heap.live", "Part of the ha daemon's heap that was in use at the last full garbage collection, in bytes", "By");
+
     public static readonly Metric Pauses = new(
         "ha.process.pause", "Total time that garbage collection paused the ha daemon, in seconds", "s", IsCounter: true);
 
@@ -120,7 +126,7 @@ internal static class ClusterMetrics
         RouterState, RouterPriority, RouterTransitions, AdvertsSent, AdvertsReceived, AdvertErrors, Alerts,
         DatabaseLag, DatabaseRestart, DatabaseKept, BalancerServer,
         AlertsWaiting, Build, Memory, Processor, Pauses, FencingFailing, PeerProblem, LostAfter, LongestSilence,
-        Condition,
+        Condition, Heap, LiveHeap,
     ];
 
     /// <summary>Histogram of operation durations by operation and result, recorded as each operation

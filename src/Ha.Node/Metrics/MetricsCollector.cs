@@ -183,6 +183,9 @@ internal sealed class MetricsCollector : IAsyncDisposable
         snapshot.Add(ClusterMetrics.Build, 1, ("node", view.Self), ("version", NodeBuild.Version));
         using var program = Process.GetCurrentProcess();
         snapshot.Add(ClusterMetrics.Memory, program.WorkingSet64, ("node", view.Self));
+        snapshot.Add(ClusterMetrics.Heap, GC.GetGCMemoryInfo().TotalCommittedBytes, ("node", view.Self));
+        snapshot.Add(
+            ClusterMetrics.LiveHeap, GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes, ("node", view.Self));
         snapshot.Add(ClusterMetrics.Processor, program.TotalProcessorTime.TotalSeconds, ("node", view.Self));
         snapshot.Add(ClusterMetrics.Pauses, GC.GetTotalPauseDuration().TotalSeconds, ("node", view.Self));
         return snapshot;
