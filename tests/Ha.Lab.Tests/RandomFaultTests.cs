@@ -11,6 +11,10 @@ public sealed class RandomFaultTests
     [Fact]
     public void A_pair_survives_random_faults() => Survive("pair", seed: 48, rounds: 5);
 
+    [Fact]
+    public void A_pair_without_fencing_survives_random_faults() =>
+        Survive("unfenced", seed: 48, rounds: 4, "0:oneway:ab:25");
+
     // The checkers know the exact result of each of these steps only when it is alone in its round.
     [Fact]
     public void Three_hosts_survive_random_faults() =>
@@ -31,12 +35,17 @@ public sealed class RandomFaultTests
     [Fact]
     public void Redis_survives_random_faults() => Survive("redis", seed: 81, rounds: 5);
 
-    // A wrong round of Pacemaker (exit code 1) is a result of the comparison, and no failure of ha.
     [Fact]
-    public void The_rounds_of_the_pair_also_run_under_Pacemaker()
+    public void The_rounds_of_the_pair_also_run_under_Pacemaker() => Compare("pacemaker", seed: 48, rounds: 5);
+
+    [Fact]
+    public void A_round_without_fencing_also_runs_under_Pacemaker() => Compare("pcmk-unfenced", seed: 48, rounds: 1);
+
+    // A wrong round of Pacemaker (exit code 1) is a result of the comparison, and no failure of ha.
+    private static void Compare(string layout, int seed, int rounds)
     {
-        var (code, output) = Play("pacemaker", seed: 48, rounds: 5);
-        Assert.True(code is 0 or 1 && output.Contains("pacemaker: 5 rounds, ", StringComparison.Ordinal), output);
+        var (code, output) = Play(layout, seed, rounds);
+        Assert.True(code is 0 or 1 && output.Contains($"{layout}: {rounds} rounds, ", StringComparison.Ordinal), output);
     }
 
     private static void Survive(string layout, int seed, int rounds, params string[] plans)

@@ -41,6 +41,19 @@ class CheckerTests(unittest.TestCase):
         ):
             self.expect(checker, History(2, sightings=seen("d1", 0, 50) + other))
 
+    def test_without_fencing_two_copies_are_right_only_during_a_split(self) -> None:
+        both = seen("d1", 0, 100) + seen("d2", 50, 100)
+        for checker, fault in (
+            ("", injected("oneway", "d1 d2", 1, 3)),
+            ("", injected("stun", "d1", 0, 9)),
+            ("double", injected("stun", "d1", 0, 3)),
+            ("double", injected("cut", "d1", 1, 3)),
+            ("double", injected("oneway", "d1 d2", 6, 9)),
+            ("double", injected("oneway", "d1 d2", -30, -22)),
+        ):
+            with self.subTest(fault):
+                self.expect(checker, History(2, has_fencing=False, injections=[fault], sightings=both))
+
     def test_a_host_that_was_not_watched_for_a_while_may_have_had_no_copy(self) -> None:
         first = seen("d1", 0, 100)
         self.expect("", History(2, sightings=first[:20] + first[80:] + seen("d2", 40, 60)))
@@ -137,7 +150,7 @@ class DrawTests(unittest.TestCase):
         played = {
             step.fault
             for layout, seed, rounds in series
-            if layout != "pacemaker"
+            if layout not in ("pacemaker", "pcmk-unfenced")
             for plan in drawn(layout, int(seed), int(rounds))
             for step in plan
         }

@@ -12,10 +12,14 @@ from randomlab.history import Fencing, Harm, History, Sighting
 # The longest time between two sightings of one copy. Within it, a service cannot move away and back.
 CONTINUOUS_S = 1
 UNTRUE_S = 20
+# After a split, the nodes reconnect, probe the service and stop it.
+MERGE_S = 30
+POWER_FAULTS = ("cut", "dead", "blackout", "reboot")
 
 
 def double(history: History) -> str:
-    """Two hosts ran the service or a writable primary at once, or both had the virtual IP."""
+    """Two hosts ran the service or a writable primary at once, or both had the virtual IP. Without fencing, that is
+    right during a split."""
     sightings: dict[str, dict[str, list[Sighting]]] = defaultdict(lambda: defaultdict(list))
     for sighting in history.sightings:
         sightings[sighting.what][sighting.host].append(sighting)
@@ -23,9 +27,19 @@ def double(history: History) -> str:
         spans = {host: _certain_spans(seen) for host, seen in by_host.items()}
         for one, other in combinations(sorted(spans), 2):
             for (start, end), (other_start, other_end) in product(spans[one], spans[other]):
-                if (both := max(start, other_start)) < min(end, other_end):
+                both = _after_splits(history, max(start, other_start))
+                if both < min(end, other_end):
                     return f"{one} and {other} had {what} at {both - history.began:.1f} s"
     return ""
+
+
+def _after_splits(history: History, moment: float) -> float:
+    """Returns the first time from `moment` on at which only one host may have the service."""
+    for one in [] if history.has_fencing else sorted(history.injections, key=lambda one: one.began):
+        may_separate = one.harm in (Harm.HOST, Harm.NETWORK) or one.ended - one.began >= one.tolerated_s
+        if may_separate and one.name not in POWER_FAULTS and one.began <= moment < one.ended + MERGE_S:
+            moment = one.ended + MERGE_S
+    return moment
 
 
 def _certain_spans(sightings: list[Sighting]) -> list[tuple[float, float]]:

@@ -1,6 +1,8 @@
 """Rounds that are not drawn. A rule returns true for the rounds that it excludes. No checker makes an exception."""
 
+import math
 from collections.abc import Callable
+from itertools import accumulate
 
 from randomlab.faults import FAULTS
 from randomlab.history import Harm
@@ -8,6 +10,7 @@ from randomlab.layouts import Layout
 from randomlab.steps import Step
 
 Rule = Callable[[Layout, list[Step]], bool]
+FENCED_WITHIN_S = 8
 
 
 def _has(steps: list[Step], *faults: str) -> bool:
@@ -44,16 +47,23 @@ def three_failures_of_the_service(_: Layout, steps: list[Step]) -> bool:
     return sum(step.fault in ("kill", "freeze") for step in steps) >= 3
 
 
-def bad_link_in_a_pair(layout: Layout, steps: list[Step]) -> bool:
-    """The active host of two wins the fence race even if its own link is the bad one, and fences the sound host. The
-    standby's link is tried only as the sole step, because another step may make the standby active."""
-    bad = [step for step in steps if step.fault in ("isolate", "deaf", "mute", "loss")]
-    return layout.size == 2 and bool(bad) and (len(steps) > 1 or bad[0].roles != "b")
+def last_host_without_proof(layout: Layout, steps: list[Step]) -> bool:
+    """The last host of two is right to wait for its peer if it starts before it has fenced that peer, because its own
+    log may be outdated (docs/fencing.md, "Two nodes")."""
+    begins = list(accumulate(step.gap_s for step in steps))
+    died_at = next((at for at, step in zip(begins, steps, strict=True) if step.fault == "dead"), math.inf)
+    is_prompt = layout.manager.has_fencing and not _has(steps, "slow-fence")
+    fenced_at = died_at + FENCED_WITHIN_S if is_prompt else math.inf
+    others = _beside_dead_host(steps)
+    return layout.size == 2 and any(
+        step in others and at < fenced_at and FAULTS[step.fault].harm is not Harm.SERVICE
+        for at, step in zip(begins, steps, strict=True)
+    )
 
 
-def last_host_of_a_pair(layout: Layout, steps: list[Step]) -> bool:
-    """After a reboot or a restart of its daemon, the last host of two waits for its peer, even if that is off."""
-    return layout.size == 2 and any(FAULTS[step.fault].harm is not Harm.SERVICE for step in _beside_dead_host(steps))
+def unused_device(layout: Layout, steps: list[Step]) -> bool:
+    """A cluster without fencing does not use the device."""
+    return not layout.manager.has_fencing and _has(steps, "slow-fence", "network")
 
 
 # The cluster is right not to recover from these rounds, or they try nothing.
@@ -62,6 +72,8 @@ POINTLESS: tuple[Rule, ...] = (
     slow_device_without_fencing,
     dead_host_with_the_last_writes,
     three_failures_of_the_service,
+    last_host_without_proof,
+    unused_device,
 )
 # The cluster is known to be wrong in these rounds. --known-issues draws them too. Delete a rule with its fix.
-KNOWN_ISSUES: tuple[Rule, ...] = (bad_link_in_a_pair, last_host_of_a_pair)
+KNOWN_ISSUES: tuple[Rule, ...] = ()

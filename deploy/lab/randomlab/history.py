@@ -69,6 +69,7 @@ class Rows(NamedTuple):
 @dataclass
 class History:
     size: int
+    has_fencing: bool = True
     began: float = field(default_factory=time.monotonic)
     injections: list[Injection] = field(default_factory=list)
     sightings: list[Sighting] = field(default_factory=list)

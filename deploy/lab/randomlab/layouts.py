@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field
 
-from randomlab.managers import Ha, Manager, Pacemaker
+from randomlab.managers import Ha, Manager, Pacemaker, UnfencedHa
 from randomlab.services import Service
 from randomlab.services.mariadb import Mariadb
 from randomlab.services.postgres import Postgres
@@ -25,10 +25,12 @@ class Layout:
 
 LAYOUTS = {
     "pair": Layout("nginx on two hosts", Web(), 2),
+    "unfenced": Layout("pair without fencing", Web(), 2, manager=UnfencedHa()),
     "trio": Layout("nginx on three hosts", Web(), 3),
     "pg": Layout("PostgreSQL on three hosts", Postgres(), 3),
     "pg-witness": Layout("PostgreSQL on two hosts, and a witness", Postgres(), 2, witnesses=1),
     "mariadb": Layout("MariaDB on three hosts", Mariadb(), 3),
     "redis": Layout("Redis on three hosts", Redis(), 3),
     "pacemaker": Layout("pair under Pacemaker, with the same rounds for the same seed", Web(), 2, manager=Pacemaker()),
+    "pcmk-unfenced": Layout("the same for unfenced", Web(), 2, manager=Pacemaker(has_fencing=False)),
 }

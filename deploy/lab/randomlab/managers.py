@@ -27,12 +27,14 @@ class Commands:
     end_restart: str
     apply: str
     cleanup: str
+    confirm_off: str
     report: str
 
 
 class Manager(ABC):
     # Whether it checks that a running service answers.
     notices_hangs: bool
+    has_fencing = True
 
     @abstractmethod
     def install(self, site: Site) -> None: ...
@@ -71,6 +73,9 @@ class Ha(Manager):
         if service.secret:
             site.on("d1", f"ha secret set {service.secret}", f"{PASSWORD}\n")
         site.on("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} --fence {self.fence}")
+        self.apply(site)
+
+    def apply(self, site: Site) -> None:
         site.on("d1", "ha apply --no-wait")
 
     def commands(self, service: Service) -> Commands:
@@ -87,6 +92,7 @@ class Ha(Manager):
             apply='ha config show > next.conf && echo "resources.vip.description = n$RANDOM" >> next.conf'
             f" && ha apply next.conf {flags}",
             cleanup=f"ha cleanup {flags}",
+            confirm_off="ha node confirm-off {host} --yes",
             report="ha status; ha events | tail -n 60",
         )
 
@@ -95,6 +101,25 @@ class Ha(Manager):
 
     def is_idle(self, site: Site, host: str) -> bool:
         return site.get(host, "status").get("transition") == "settled"
+
+
+class UnfencedHa(Ha):
+    """A pair with the option that 'ha init --fence none' offers, whose administrator accepts the risk."""
+
+    has_fencing = False
+
+    def __init__(self) -> None:
+        super().__init__("none")
+
+    def apply(self, site: Site) -> None:
+        site.on("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
+        site.on("d1", "ha apply --yes --wait=120s && ha conditions ack fencing-disabled")
+
+    def state(self, site: Site, host: str) -> str:
+        """The report of a split stays for ten minutes, and would hold up the next round."""
+        status = site.get(host, "status")
+        problems = {one["code"] for one in status.get("conditions", []) if one["severity"] != "info"}
+        return "HEALTHY" if problems == {"ran-twice"} else str(status.get("state", ""))
 
 
 # Pacemaker stays down on a host that is back in time to receive the notice of its own fencing. Real hosts boot more
@@ -147,6 +172,9 @@ class Pacemaker(Manager):
 
     notices_hangs = False
 
+    def __init__(self, has_fencing: bool = True) -> None:
+        self.has_fencing = has_fencing
+
     def install(self, site: Site) -> None:
         nodes = "".join(
             f"  node {{\n    name: {host}\n    nodeid: {host[1]}\n    ring0_addr: {address_of(host)}\n  }}\n"
@@ -160,6 +188,7 @@ class Pacemaker(Manager):
         for host in site.hosts:
             site.on(host, "systemctl start --no-block pacemaker")
         wait("Pacemaker's election", lambda: self.state(site, "d1") == "HEALTHY", every=2, limit=LIMIT_S)
+        site.on("d1", f"crm_attribute -n stonith-enabled -v {str(self.has_fencing).lower()}")
         site.on("d1", PACEMAKER_SETUP, PACEMAKER_RESOURCES.format(hosts=" ".join(servers), address=VIRTUAL_IP))
 
     def commands(self, service: Service) -> Commands:
@@ -174,6 +203,7 @@ class Pacemaker(Manager):
             end_restart="true",
             apply="crm_resource -r vip --meta -p note -v n$RANDOM",
             cleanup="crm_resource --cleanup",
+            confirm_off="true",
             report="crm_mon -1rf",
         )
 

@@ -21,7 +21,7 @@ class Round:
 
     def __init__(self, observer: Observer, limit_s: float) -> None:
         self.observer, self.stage, self.limit_s = observer, observer.stage, limit_s
-        self.history = observer.history = History(len(self.stage.hosts))
+        self.history = observer.history = History(len(self.stage.hosts), self.stage.manager.has_fencing)
         self.scene = Scene(self.stage, self.history)
 
     def prepare(self) -> None:
@@ -84,6 +84,9 @@ class Round:
     def _recover_without_dead_hosts(self) -> None:
         switch = self.stage.switch
         dead = sorted(switch.broken)
+        if self.scene.undo and not self.stage.manager.has_fencing:
+            # A node that is alone without proof refuses the administrator's changes.
+            self.scene.undo[:0] = [self.scene.commands.confirm_off.format(host=host) for host in dead]
         if dead and not self._stays(self._is_undone, STEADY_S, self.observer.read_rows):
             self.history.unserved = f"for {self.limit_s:.0f} s while only {', '.join(dead)} was dead"
         switch.broken.clear()
