@@ -1,4 +1,3 @@
-using Ha.InformationBase.Model;
 using Ha.Simulation.Services;
 
 namespace Ha.Simulation.Tests;
@@ -14,24 +13,13 @@ public sealed class ClientSeedTests
     [Fact, Trait("Tier", "full/sim")]
     public void Clients_are_served_in_many_seeds() => Assert.Empty(Problems(GateSeeds, 2000, 0));
 
-    internal static int Print(int first, int count, int lines)
-    {
-        var problems = 0;
-        foreach (var problem in Problems(first, count, lines))
-        {
-            problems++;
-            Console.WriteLine(problem);
-        }
+    internal static int Print(int first, int count, int lines) =>
+        SeedProblems.Print(Problems(first, count, lines), count);
 
-        Console.WriteLine($"{count} seeds, {problems} problems");
-        return Math.Min(problems, 1);
-    }
-
-    private static IEnumerable<string> Problems(int first, int count, int lines) => Enumerable.Range(first, count)
-        .Select(seed =>
+    private static IEnumerable<string> Problems(int first, int count, int lines) =>
+        SeedProblems.Of(first, count, seed =>
         {
-            using var shared = SharedWork.Begin();
             using var run = new ClientRun(seed).Run();
-            return run.Cluster.World.Violation.Length == 0 ? null : $"seed {seed}, {run.Explain(lines)}";
-        }).OfType<string>();
+            return run.Cluster.World.Violation.Length == 0 ? null : run.Explain(lines);
+        });
 }

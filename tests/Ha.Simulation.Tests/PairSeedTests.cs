@@ -1,5 +1,3 @@
-using Ha.InformationBase.Model;
-
 namespace Ha.Simulation.Tests;
 
 /// <summary>Runs <see cref="PairRun"/> over many seeds.</summary>
@@ -13,27 +11,16 @@ public sealed class PairSeedTests
     [Fact, Trait("Tier", "full/sim")]
     public void Pairs_are_sound_in_many_seeds() => Assert.Empty(Problems(GateSeeds, 1000, 0));
 
-    internal static int Print(int first, int count, int lines)
-    {
-        var problems = 0;
-        foreach (var problem in Problems(first, count, lines))
-        {
-            problems++;
-            Console.WriteLine(problem);
-        }
+    internal static int Print(int first, int count, int lines) =>
+        SeedProblems.Print(Problems(first, count, lines), count);
 
-        Console.WriteLine($"{count} seeds, {problems} problems");
-        return Math.Min(problems, 1);
-    }
-
-    private static IEnumerable<string> Problems(int first, int count, int lines) => Enumerable.Range(first, count)
-        .Select(seed =>
+    private static IEnumerable<string> Problems(int first, int count, int lines) =>
+        SeedProblems.Of(first, count, seed =>
         {
-            using var shared = SharedWork.Begin();
             using var run = new PairRun(seed).Run();
             var cluster = run.Cluster;
             return cluster.World.Violation.Length == 0 ? null
-                : $"seed {seed}, {(cluster.Knobs.IsEmbedded ? "embedded" : "corosync")}: {cluster.World.Violation}"
+                : $"{(cluster.Knobs.IsEmbedded ? "embedded" : "corosync")}: {cluster.World.Violation}"
                     + (lines > 0 ? $"\n{cluster.Timeline.Render(["n1", "n2"], lines)}" : "");
-        }).OfType<string>();
+        });
 }

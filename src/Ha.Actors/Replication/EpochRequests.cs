@@ -6,7 +6,7 @@ namespace Ha.Actors.Replication;
 internal static class EpochRequests
 {
     // Starts a new formation at a member's request, with a rate limit per member. A member that missed a message needs
-    // only a few new epochs. A member that keeps asking is unable to join any epoch and would keep the others from
+    // only a few new epochs. A member that keeps asking is unable to join any epoch and would keep its peers from
     // working, so it is ignored for a while and retries later.
     public static ReplicaState OnRequest(
         StepContext step, ReplicaState state, LinkView view, uint sender, ClusterMessage.Status message)

@@ -107,8 +107,8 @@ internal static class FormationChecks
     /// <summary>Returns the number of the epoch to propose, which is above all that the participants have
     /// promised.</summary>
     /// <remarks>If newly started daemons continue with half of the votes, or any with less, an administrator may have
-    /// confirmed that the others are off. Those may have formed any number of epochs that these nodes never saw, and
-    /// their log would win when they return. A number from the clock makes the log that was in use last win.</remarks>
+    /// confirmed that the missing voters are off. Those may have formed any number of epochs meanwhile, and their log
+    /// would win when they return. A number from the clock makes the log that was in use last win.</remarks>
     public static long NextEpoch(
         StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> voters,
         ValueList<string> basis)
