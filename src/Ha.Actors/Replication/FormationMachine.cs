@@ -456,7 +456,7 @@ internal static class FormationMachine
         // Never fence from a minority, or from a daemon that has not been in an epoch: the missing nodes may be the
         // working cluster.
         if (!state.WasActive || missing.IsEmpty || missing == gathering.AskedForFencing
-            || !VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, answered)))
+            || !VoteChecks.MayFence(state, answered))
         {
             return state;
         }

@@ -89,14 +89,34 @@ internal static class VoteChecks
     /// majority without one of these nodes, so every later epoch includes this epoch's commits.</summary>
     public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
     {
-        state = WithProvenVotes(state);
-        var own = Votes(state, nodes);
-        return own >= Quorum(state) || MayFormWithoutMajority(state, nodes, fenceBasis, own);
+        var (proven, latest) = VotesOfLog(state);
+        if (!HasVotesToForm(proven, nodes, fenceBasis))
+        {
+            return false;
+        }
+
+        // Other nodes may know that the latest change is committed. Half of the votes on one side of that change need
+        // not share a node with a majority on the other side.
+        var added = Total(latest) - Total(proven);
+        return added == 0 || (added > 0 && Votes(proven, nodes) >= Quorum(proven))
+            || HasVotesToForm(latest, nodes, fenceBasis);
     }
 
-    private static bool MayFormWithoutMajority(
-        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis, int own)
+    /// <summary>Returns true if these nodes have at least half of the votes, also if the log's uncommitted changes
+    /// take effect.</summary>
+    public static bool MayFence(ReplicaState state, IReadOnlyCollection<uint> nodes) =>
+        IsAtLeastHalf(state, Votes(state, nodes))
+        && VotesOfLog(state).Latest is var latest && IsAtLeastHalf(latest, Votes(latest, nodes));
+
+    private static bool HasVotesToForm(
+        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
     {
+        var own = Votes(state, nodes);
+        if (own >= Quorum(state))
+        {
+            return true;
+        }
+
         if (!IsAtLeastHalf(state, own))
         {
             return LastHostRules.AreOthersConfirmed(state, nodes, fenceBasis);
@@ -109,7 +129,7 @@ internal static class VoteChecks
     // A node may hold several changes of votes without knowing that any is committed. A change names the revision that
     // it was computed from, which proves that the previous one is committed. Counting with older votes would be unsafe,
     // because majorities overlap only across one change.
-    private static ReplicaState WithProvenVotes(ReplicaState state)
+    private static (ReplicaState Proven, ReplicaState Latest) VotesOfLog(ReplicaState state)
     {
         var (latest, proven) = (state.Log.Cib, state.Log.Cib);
         foreach (var entry in state.Log.Entries.Skip((int)(state.Log.CommitIndex - state.Log.SnapshotIndex)))
@@ -121,7 +141,10 @@ internal static class VoteChecks
             }
         }
 
-        return proven.Revision == state.Log.Cib.Revision ? state : state with { Log = state.Log with { Cib = proven } };
+        ReplicaState With(Cib cib) =>
+            cib.Revision == state.Log.Cib.Revision ? state : state with { Log = state.Log with { Cib = cib } };
+        var hasVoters = proven.Configuration.Nodes.Any(node => node.Kind == NodeKind.Member);
+        return (With(proven), With(hasVoters ? latest : proven));
     }
 
     /// <summary>Returns true if there is a fence basis and the members can form an epoch with it. A formation is then
