@@ -31,14 +31,9 @@ public sealed partial class AvailabilityRun
                 MeasureSlowDevice(host);
                 SplitPair(host);
                 break;
-
-            // A known issue: corosync delivers nothing while its ring keeps changing, which can outlast the watchdogs.
-            case 2 when hasMajority && (Cluster.Knobs.IsEmbedded || Cluster.WatchdogTimeout is null
-                || _timings.Detection.TotalSeconds < 3):
+            case 2 when hasMajority:
                 return Flap(host);
-
-            // A known issue: excluding the node takes so long that the healthy nodes' watchdogs can expire.
-            case 3 when hasMajority && Cluster.WatchdogTimeout is null && Cluster.Network is EmbeddedNetwork network:
+            case 3 when hasMajority && Cluster.Network is EmbeddedNetwork network:
                 return DropLargeMessages(host, network);
             case 4 when hasMajority:
                 RollBackDisk(host);

@@ -28,10 +28,16 @@ public sealed class IncidentTests
     public void A_watchdog_does_not_reset_a_host_before_its_slow_fence_device_does(bool isEmbedded) => Assert.Equal(
         "", ProblemOf(Incident.ManualFencing, nodes: 3, isEmbedded, hasWatchdogs: true, fencingSeconds: 40));
 
+    [Theory]
+    [InlineData(Incident.LinkFlaps, 3, false, GateSeeds), InlineData(Incident.LinkFlaps, 5, false, 3)]
+    [InlineData(Incident.SmallMtu, 3, true, GateSeeds), InlineData(Incident.SmallMtu, 5, true, 3)]
+    public void One_bad_link_does_not_let_the_watchdogs_of_healthy_hosts_expire(
+        Incident incident, int nodes, bool isEmbedded, int seeds) => AssertNone(Enumerable.Range(1, seeds)
+        .Select(seed => ProblemOf(incident, nodes, isEmbedded, hasWatchdogs: true, fencingSeconds: 1, seed))
+        .Where(problem => problem.Length > 0));
+
     // These are expected failures, which docs/known-issues.md describes. Remove a row from both when it is fixed.
     [Theory]
-    [InlineData(Incident.LinkFlaps, 3, false, true, 1, "^S40: .* healthy node")]
-    [InlineData(Incident.SmallMtu, 5, true, true, 1, "^S40: .* healthy node")]
     [InlineData(Incident.FirstSplit, 2, true, false, 40, "^S40: n. fences n. unnecessarily")]
     public void A_known_issue_still_fails(
         Incident incident, int nodes, bool isEmbedded, bool hasWatchdogs, int fencingSeconds, string problem) =>
@@ -51,7 +57,7 @@ public sealed class IncidentTests
     private static string ProblemOf(
         Incident incident, int nodes, bool isEmbedded, bool hasWatchdogs, int fencingSeconds, int seed = 1)
     {
-        // The watchdogs outlast this link's flapping unless corosync has a long token.
+        // With a short token, the base time of the watchdogs alone outlasts this link's flapping.
         var detection = incident == Incident.LinkFlaps ? TimeSpan.FromSeconds(30) : Timings.DefaultDetection;
         var timings = new Timings(detection, TimeSpan.FromSeconds(fencingSeconds), Boot: TimeSpan.FromSeconds(10));
         using var run = new AvailabilityRun(

@@ -52,6 +52,8 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// fence devices have had their time. Otherwise a slow device would reset it a second time.</para>
 /// <para>A promise is made only while heartbeats are acknowledged in time, and is withdrawn otherwise. Peers that run
 /// an older release do not acknowledge heartbeats, and the node would reset although it is healthy.</para>
+/// <para>With corosync, the promise is longer for a while after the loss of another host, whose link may be flapping.
+/// Only the recovery from a second failure waits for that.</para>
 /// <para>The promise is withdrawn in maintenance mode, while it can still be committed. Otherwise stopping the daemons
 /// of a paused cluster would reset the hosts.</para>
 /// </remarks>
@@ -84,6 +86,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private TimeSpan? _starvingSince;
     /// <summary>The time since which this node's fencing has been pending; null while it is not.</summary>
     private TimeSpan? _fencingSeenAt;
+    /// <summary>The last time at which corosync lost a host while this node stayed in the majority.</summary>
+    private TimeSpan? _hostLostAt;
     private string _whyNot = "";
     private long _requests;
 
@@ -165,6 +169,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         var before = Promised;
         _view = view;
         _wasActive |= view.IsActive;
+        if (ports.Link.IsCorosync && view is { IsActive: true, HostLostAt.Ticks: > 0 }
+            && view.Hosts.Count < view.EngineNodes.Count)
+        {
+            _hostLostAt = view.HostLostAt;
+        }
+
         _proposed.RemoveAll(promise => promise == Promised);
         if (before is not null && Promised is null)
         {
@@ -271,7 +281,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         _whyNot = whyNot;
-        var shortest = EngineTiming.ShortestWatchdogPromise(watchdog.Feeder.Timeout, _view!.DetectionTime);
+        var shortest = EngineTiming.ShortestWatchdogPromise(
+            watchdog.Feeder.Timeout, _view!.DetectionTime, Context.Now - _hostLostAt < EngineTiming.FlapMemory);
         return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null : wanted < shortest ? shortest : wanted;
     }
 

@@ -9,6 +9,10 @@ public static class EngineTiming
     /// <summary>The number of nodes up to which no timeout or pause depends on the cluster's size.</summary>
     public const int SmallCluster = 8;
 
+    /// <summary>How long after the loss of a host its link may turn out to be flapping. corosync cannot exclude such a
+    /// host, and delivers nothing while it comes and goes.</summary>
+    public static readonly TimeSpan FlapMemory = TimeSpan.FromMinutes(5);
+
     /// <summary>The longest detection time for which timeouts keep their base value. The base values cover things that
     /// do not get faster with the engine, such as a daemon restart.</summary>
     private static readonly TimeSpan s_baseDetectionTime = TimeSpan.FromSeconds(5);
@@ -49,9 +53,14 @@ public static class EngineTiming
 
     /// <summary>Returns the shortest time to reset that a node may promise for its watchdog. While the engine waits for
     /// a failed member, no heartbeat is acknowledged, and the healthy nodes must keep feeding theirs.</summary>
-    public static TimeSpan ShortestWatchdogPromise(TimeSpan watchdogTimeout, TimeSpan detectionTime) =>
+    /// <param name="watchdogTimeout">The timeout of the node's watchdog.</param>
+    /// <param name="detectionTime">The engine's failure detection time.</param>
+    /// <param name="mayRingFlap">True if corosync may have to form several rings in a row; see
+    /// <see cref="FlapMemory"/>.</param>
+    public static TimeSpan ShortestWatchdogPromise(
+        TimeSpan watchdogTimeout, TimeSpan detectionTime, bool mayRingFlap) =>
         watchdogTimeout + WatchdogPromise.MinHeadroom
-        + TimeSpan.FromSeconds(Math.Ceiling(detectionTime.TotalSeconds * 1.5));
+        + TimeSpan.FromSeconds(Math.Ceiling(detectionTime.TotalSeconds * (mayRingFlap ? 4.5 : 1.5)));
 
     /// <summary>Returns the time within which the other nodes notice that a host was reset or switched off.</summary>
     public static TimeSpan ResetNoticedWithin(TimeSpan detectionTime) => detectionTime + TimeSpan.FromSeconds(1);

@@ -102,8 +102,8 @@ public abstract record ClusterMessage
     /// replies with <see cref="HeartbeatAck"/>.</summary>
     public sealed record Heartbeat(long Epoch, long Number) : ClusterMessage;
 
-    /// <summary>Acknowledges the latest heartbeat from each listed node, and confirms that the sender is still active
-    /// in the epoch.</summary>
+    /// <summary>Acknowledges the latest heartbeat from each listed node, and confirms that the sender's log has no
+    /// later epoch without that node.</summary>
     public sealed record HeartbeatAck(long Epoch, ValueList<AckedHeartbeat> Heartbeats) : ClusterMessage;
 }
 

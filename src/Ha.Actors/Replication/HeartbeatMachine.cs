@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
 
@@ -22,10 +23,11 @@ public sealed record HeartbeatState(
 /// <summary>Computes when this node was last known to be in contact with a quorum. The watchdog is fed based on that
 /// time, much like a leader lease in Raft. Pure functions.</summary>
 /// <remarks>
-/// <para>A member acknowledges a heartbeat only while it is active in the sender's epoch, that is, before it promises a
-/// later one. Any later epoch needs a promise from a member of the acknowledging quorum. An epoch without this node
-/// therefore starts after the computed time, and its members can safely count this node's watchdog timeout from that
-/// start.</para>
+/// <para>A node acknowledges a heartbeat only while its log has no later epoch without the sender. Such an epoch
+/// becomes active only when a node of the acknowledging quorum has its first entry. It therefore starts after the
+/// computed time, and its members can safely count this node's watchdog timeout from that start.</para>
+/// <para>Heartbeats go on while a new epoch forms. Otherwise one node that keeps breaking the formation would let the
+/// watchdogs of all healthy nodes expire.</para>
 /// <para>The contact time is the time when the heartbeat was sent, not when the acknowledgment arrived. Otherwise a
 /// delayed acknowledgment would keep the watchdog fed after the other nodes had started their countdown.</para>
 /// <para>The quorum is the same as for a commit. The engine's quorum flag is not used, because it stays set on an
@@ -37,6 +39,28 @@ public static class HeartbeatMachine
 {
     // The number of recent heartbeats to remember. An acknowledgment of an older one is too stale to be useful.
     private const int MaxTrackedHeartbeats = 64;
+
+    /// <summary>For a node that was active in an epoch, returns true if this log has that epoch, and no later one
+    /// without the node.</summary>
+    public static bool IsMemberSince(ReplicaState replica, uint node, long epoch)
+    {
+        if (replica.Epoch is EpochState.Active active && active.Number == epoch)
+        {
+            return active.Members.Contains(replica.NameOf(node));
+        }
+
+        var entries = replica.Log.Entries;
+        var at = entries.Count - 1;
+        for (; at > 0 && entries[at].Epoch > epoch; at--)
+        {
+            if (entries[at - 1].Epoch < entries[at].Epoch && !StartsEpochWith(entries[at], replica.NameOf(node)))
+            {
+                return false;
+            }
+        }
+
+        return replica.Disk == DiskState.Sound && at >= 0 && entries[at].Epoch == epoch;
+    }
 
     /// <summary>Creates the next heartbeat and records its send time.</summary>
     public static (HeartbeatState Next, ClusterMessage.Heartbeat Call) NextHeartbeat(
@@ -69,17 +93,16 @@ public static class HeartbeatMachine
 
     /// <summary>Returns the send time of the latest heartbeat that a commit quorum, including this node, has
     /// acknowledged.</summary>
-    /// <returns>Null if there is no such heartbeat in the active epoch.</returns>
+    /// <returns>Null if there is no such heartbeat in this node's last epoch.</returns>
     public static TimeSpan? LastQuorumContact(ReplicaState replica, HeartbeatState state)
     {
-        if (replica is not { Phase: ReplicaPhase.Working { Start: not null } working, Local: { } local }
-            || working.Epoch != state.Epoch)
+        if (replica.Local is not { } local || !IsMemberSince(replica, local.NodeId, state.Epoch))
         {
             return null;
         }
 
         var holders = new List<uint> { local.NodeId };
-        if (VoteChecks.IsCommitted(replica, holders, working))
+        if (IsQuorum(replica, holders))
         {
             return state.SentAt.IsEmpty ? null : state.SentAt[state.Number];
         }
@@ -87,7 +110,7 @@ public static class HeartbeatMachine
         foreach (var (node, at) in state.AckedAt.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key))
         {
             holders.Add(node);
-            if (VoteChecks.IsCommitted(replica, holders, working))
+            if (IsQuorum(replica, holders))
             {
                 return at;
             }
@@ -95,4 +118,12 @@ public static class HeartbeatMachine
 
         return null;
     }
+
+    private static bool StartsEpochWith(LogEntry entry, string node) => entry.TryRead(out var change, out _)
+        && change is CibChange.StartEpoch start && start.Members.Any(member => member.Node == node);
+
+    private static bool IsQuorum(ReplicaState replica, List<uint> nodes) =>
+        replica is { Epoch: EpochState.Active, Phase: ReplicaPhase.Working working }
+            ? VoteChecks.IsCommitted(replica, nodes, working)
+            : VoteChecks.Votes(replica, nodes) >= VoteChecks.Quorum(replica);
 }

@@ -15,56 +15,60 @@ internal sealed class QuorumHeartbeat
     /// several nodes.</summary>
     public static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly SortedDictionary<uint, long> _unacknowledged = [];
+    private readonly SortedDictionary<uint, ClusterMessage.Heartbeat> _unacknowledged = [];
     private HeartbeatState _contact = HeartbeatState.None;
     private IActorRef _requester = ActorRefs.Nobody;
 
-    /// <summary>Returns the direct message, heartbeat or acknowledgment to send for a request, or null if there is
-    /// nothing to send.</summary>
-    public ClusterMessage? MessageOf(ReplicaState? replica, object request, TimeSpan now, IActorRef asker) =>
-        request switch
-    {
-        ReplicaMessage.SendDirect post => replica?.Epoch is EpochState.Active
-            ? new ClusterMessage.DirectMessage(post.To, post.Content) : null,
-        ReplicaMessage.SendHeartbeat => NextHeartbeat(replica, now, asker),
-        _ => NextAck(replica),
-    };
+    /// <summary>Returns the direct message, heartbeat or acknowledgments to send for a request.</summary>
+    public List<ClusterMessage> MessagesOf(ReplicaState? replica, object request, TimeSpan now, IActorRef asker) =>
+        replica is null ? [] : request switch
+        {
+            ReplicaMessage.SendDirect post => replica.Epoch is EpochState.Active
+                ? [new ClusterMessage.DirectMessage(post.To, post.Content)] : [],
+            ReplicaMessage.SendHeartbeat => NextHeartbeat(replica, now, asker),
+            _ => NextAcks(replica),
+        };
 
-    // Returns the next heartbeat, or null outside an active epoch, where no member would acknowledge it.
-    private ClusterMessage.Heartbeat? NextHeartbeat(ReplicaState? replica, TimeSpan now, IActorRef asker)
+    // Without an active epoch, the heartbeats of the last one go on.
+    private List<ClusterMessage> NextHeartbeat(ReplicaState replica, TimeSpan now, IActorRef asker)
     {
         _requester = asker;
-        if (replica?.Epoch is not EpochState.Active active)
+        var epoch = replica.Epoch is EpochState.Active active ? active.Number : _contact.Epoch;
+        if (replica.Local is not { } local || !HeartbeatMachine.IsMemberSince(replica, local.NodeId, epoch))
         {
-            return null;
+            return [];
         }
 
-        (_contact, var heartbeat) = HeartbeatMachine.NextHeartbeat(_contact, active.Number, now);
+        (_contact, var heartbeat) = HeartbeatMachine.NextHeartbeat(_contact, epoch, now);
         ReportContact(replica);
-        return heartbeat;
+        return [heartbeat];
     }
 
-    /// <summary>Records a heartbeat from another member of the active epoch.</summary>
+    /// <summary>Records a heartbeat from another node.</summary>
     /// <returns>True if the caller must schedule an acknowledgment, because none is scheduled yet.</returns>
     public bool OnHeartbeat(ReplicaState? replica, uint sender, ClusterMessage.Heartbeat heartbeat)
     {
-        if (replica?.Epoch is not EpochState.Active active || active.Number != heartbeat.Epoch
-            || replica.Local?.NodeId == sender || !active.Members.Contains(replica.NameOf(sender)))
+        if (replica is null || replica.Local?.NodeId == sender)
         {
             return false;
         }
 
-        _unacknowledged[sender] = heartbeat.Number;
+        _unacknowledged[sender] = heartbeat;
         return _unacknowledged.Count == 1;
     }
 
-    // Returns one acknowledgment for all recorded heartbeats, or null if this node is no longer in an active epoch.
-    private ClusterMessage.HeartbeatAck? NextAck(ReplicaState? replica)
+    // Returns one acknowledgment for the recorded heartbeats of each epoch.
+    private List<ClusterMessage> NextAcks(ReplicaState replica)
     {
-        var calls = _unacknowledged.Select(call => new AckedHeartbeat(call.Key, call.Value)).ToValueList();
+        List<ClusterMessage> acks =
+        [
+            .. from call in _unacknowledged
+               where HeartbeatMachine.IsMemberSince(replica, call.Key, call.Value.Epoch)
+               group new AckedHeartbeat(call.Key, call.Value.Number) by call.Value.Epoch into calls
+               select new ClusterMessage.HeartbeatAck(calls.Key, calls.ToValueList()),
+        ];
         _unacknowledged.Clear();
-        return replica?.Epoch is EpochState.Active active && !calls.IsEmpty
-            ? new ClusterMessage.HeartbeatAck(active.Number, calls) : null;
+        return acks;
     }
 
     /// <summary>Records an acknowledgment and reports the resulting time of the last quorum contact.</summary>

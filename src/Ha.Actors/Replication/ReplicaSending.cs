@@ -70,9 +70,9 @@ public sealed partial class ReplicaActor
     // be stale by the time it was sent.
     private void SendBestEffort(object request)
     {
-        if (_heartbeats.MessageOf(_state, request, Context.Now, Sender) is { } message && _unsent.Count == 0)
+        if (_heartbeats.MessagesOf(_state, request, Context.Now, Sender) is var messages && _unsent.Count == 0)
         {
-            Enqueue(message);
+            messages.ForEach(message => Enqueue(message));
         }
     }
 
