@@ -14,7 +14,7 @@ internal sealed class Scene : IDisposable
     public Scene(
         int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null,
         bool hasPager = false, bool hasProcedures = false, bool recordsHosts = false, bool isQuick = false,
-        Func<string, bool>? asksThirdParties = null)
+        Func<string, bool>? asksThirdParties = null, bool hasMemberList = false)
     {
         var engine = Knobs.Default.Engine with { DetectionTime = lostAfter ?? Knobs.Default.Engine.DetectionTime };
         var knobs = new Knobs { IsEmbedded = isEmbedded, Engine = engine };
@@ -36,6 +36,10 @@ internal sealed class Scene : IDisposable
         if (hasProcedures)
         {
             Cluster.Procedures = new Fakes.SimulatedProcedures(Cluster);
+        }
+
+        if (hasProcedures || hasMemberList)
+        {
             UseMemberList();
         }
 

@@ -30,7 +30,7 @@ public interface IEngineMembers
 }
 
 /// <summary>Passes the committed member list to this node's engine, and proposes the changes of
-/// <see cref="MembershipRules"/>.</summary>
+/// <see cref="MembershipRules"/> and <see cref="AbsentWitnessRules"/>.</summary>
 /// <remarks>
 /// <para>The coordinator proposes at once. Other members propose a change that is still due after a delay, because the
 /// coordinator may run an older release. Every change is conditional, so it takes effect only once.</para>
@@ -48,6 +48,10 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
     private bool _isProposing;
     private bool _isWaiting;
     private long _requests;
+    /// <summary>The epoch in which the grace of an absent witness runs; null if none does.</summary>
+    private long? _graceEpoch;
+    /// <summary>The epoch in which that grace has ended, until no change follows from that.</summary>
+    private long? _overdueEpoch;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -87,6 +91,10 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
                 _isWaiting = false;
                 Reconcile(isDue: true);
                 break;
+            case GraceElapsed grace:
+                (_graceEpoch, _overdueEpoch) = (null, grace.Epoch);
+                Reconcile(isDue: false);
+                break;
             case ReplicaEvent.NeedsFencing:
                 break;
             default:
@@ -116,7 +124,9 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
         }
 
         var own = NodeKeyRules.Announcement(view.Cib, list, view.Self, engine.PublicKey);
-        if ((own ?? (view.IsRestricted ? null : MembershipRules.Next(view.Cib, used, epoch.Members))) is not { } change)
+        var change = own ?? (view.IsRestricted
+            ? null : MembershipRules.Next(view.Cib, used, epoch.Members) ?? ForAbsentWitness(view, epoch));
+        if (change is null)
         {
             return;
         }
@@ -134,6 +144,26 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
         });
     }
 
+    // The rules run the scheduler, so they are asked only at the end of each grace.
+    private CibChange? ForAbsentWitness(ReplicaView view, EpochState.Active epoch)
+    {
+        if (_overdueEpoch == epoch.Number
+            && AbsentWitnessRules.Next(view, epoch.Members, view.Seconds(Context.Now, Context.WallClock)) is { } change)
+        {
+            return change;
+        }
+
+        _overdueEpoch = null;
+        if (_graceEpoch != epoch.Number
+            && AbsentWitnessRules.AbsentVoter(view.Cib.Configuration, epoch.Members) is not null)
+        {
+            _graceEpoch = epoch.Number;
+            Timers.After("grace", new GraceElapsed(epoch.Number), AbsentWitnessRules.Grace);
+        }
+
+        return null;
+    }
+
     private void Wait()
     {
         _isWaiting = true;
@@ -141,4 +171,6 @@ public sealed class MembershipActor(IActorRef replica, IEngineMembers engine, st
     }
 
     private sealed record DelayElapsed;
+
+    private sealed record GraceElapsed(long Epoch);
 }

@@ -137,7 +137,9 @@ public static class MembershipRules
         var (configuration, node) = (cib.Configuration, Configured(cib.Configuration, member.Name));
         if (member.Votes == wanted && (node is not null || !HasNodes(configuration)))
         {
-            return list.With(member with { WantedVotes = null })
+            // For an absent witness, this is the first step of AbsentWitnessRules.
+            return AbsentWitnessRules.AbsentVoter(configuration, present) == member.Name ? null : list
+                .With(member with { WantedVotes = null })
                 .Replacing(configuration, $"made node {member.Name} a member with {wanted} quorum {(wanted == 1 ? "vote" : "votes")}");
         }
 

@@ -1,3 +1,4 @@
+using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.Health.Facts;
@@ -20,7 +21,7 @@ internal static class MemberStatusView
         {
             var hasJoined = cib.Status.Find(member.Name) is { Expected: not null };
             var note = member.IsLeaving ? "being removed"
-                : member.IsLearner ? "has no quorum vote until it joins the cluster"
+                : member.IsLearner && !AbsentWitnessRules.HasLostVote(cib, member) ? "has no quorum vote until it joins the cluster"
                 : hasJoined ? "" : "has never joined";
             var at = nodes.FindIndex(node => node.Name == member.Name);
             if (at < 0)

@@ -28,7 +28,7 @@ public sealed record ClusterMember(uint Id, string Name, int Votes, ValueList<st
     /// <summary>True if the other nodes accept only votes and its own status from this node.</summary>
     public bool IsRestricted { get; init; }
 
-    /// <summary>True if the node is waiting for its first vote.</summary>
+    /// <summary>True if the node has no vote until it joins.</summary>
     public bool IsLearner => Votes == 0 && WantedVotes is not null;
 }
 

@@ -36,15 +36,21 @@ internal static class MemberConditions
         select NodeConditions.Down.Of(
             name,
             $"The witness {name} is offline. No resource is affected, because a witness only votes"
-                + (NodeExplanations.SpareVotes(view) <= 2 ? ", but the cluster can lose quorum if another node fails." : "."),
+                + EffectOfAbsence(view, name),
             $"Power on {name} if it is off, and run 'systemctl start ha' there.")
             .CausedBy(QuorumConditions.ObstaclesOf(view, name));
+
+    private static string EffectOfAbsence(ReplicaView view, string witness) =>
+        view.Cib.Configuration.Nodes.Any(node => node.Name == witness && node.Votes == 0)
+            ? ". It has no vote until it returns, so a node that fails is fenced as in a cluster without a witness."
+        : NodeExplanations.SpareVotes(view) <= 2 ? ", but the cluster can lose quorum if another node fails." : ".";
 
     private static IEnumerable<Condition> OfList(ReplicaView view, MemberList list) =>
     [
         .. from member in list.Members
            let name = member.Name
            where !view.LinkMembers.Contains(name) && !member.IsLeaving
+               && !AbsentWitnessRules.HasLostVote(view.Cib, member)
                && (member.IsLearner || view.Cib.Status.Find(name) is not { Expected: not null })
            select NotJoined.Of(
                name,

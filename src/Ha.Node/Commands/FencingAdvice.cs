@@ -12,22 +12,8 @@ internal static class FencingAdvice
         + "Without one, two nodes that lose contact try to fence each other, and a slow fence device can power off both. "
         + "Until then, run 'ha node fence' once on an online node, so that the cluster learns how long the device takes.";
 
-    private const string ForCorosyncWithWatchdogs =
-        "With corosync and watchdog fencing, one flapping link can stop the resources of the healthy hosts, or reset those hosts. "
-        + $"Use the embedded engine, or set {WatchdogPromise.Option} to several times corosync's token timeout.";
-
     /// <summary>Returns the advice for a configuration.</summary>
-    public static IEnumerable<string> Of(Configuration configuration, bool isEmbedded)
-    {
-        if (configuration.IsFencingEnabled
-            && configuration.Nodes.Count(node => node is { Kind: NodeKind.Member, Votes: > 0 }) == 2)
-        {
-            yield return ForTwoNodes;
-        }
-
-        if (!isEmbedded && WatchdogPromise.IsUsable(configuration))
-        {
-            yield return ForCorosyncWithWatchdogs;
-        }
-    }
+    public static IEnumerable<string> Of(Configuration configuration) =>
+        configuration.IsFencingEnabled && Witnesses.Of(configuration).IsEmpty
+        && configuration.Nodes.Count(node => node is { Kind: NodeKind.Member, Votes: > 0 }) == 2 ? [ForTwoNodes] : [];
 }

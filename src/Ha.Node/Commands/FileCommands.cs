@@ -81,7 +81,7 @@ internal static class FileCommands
             {
                 var settings = AgentInspection.SettingsIn(NodeFile.DefaultPath);
                 LostAfterSetting.Advice(configuration, settings)
-                    .Concat(FencingAdvice.Of(configuration, settings.IsEmbedded))
+                    .Concat(FencingAdvice.Of(configuration))
                     .ToList().ForEach(advice => call.Note($"Advice: {advice}"));
             }
 

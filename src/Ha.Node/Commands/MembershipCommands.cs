@@ -76,7 +76,7 @@ internal static class MembershipCommands
                 return session.Call.Fail(ExitCode.Usage, error);
             }
 
-            if (old.IsLearner && !session.Present.Contains(name) && old.Addresses == TextsOf(node))
+            if (IsNew(session, old) && !session.Present.Contains(name) && old.Addresses == TextsOf(node))
             {
                 return AddAgain(session, old);
             }
@@ -204,13 +204,16 @@ internal static class MembershipCommands
             : AddAgain(session, member);
     }
 
+    private static bool IsNew(MemberSession session, ClusterMember member) =>
+        member.IsLearner && !AbsentWitnessRules.HasLostVote(session.Cib, member);
+
     // The node is already as requested. If it has not joined yet, it gets another token, and its earlier
     // ones stay valid.
     private static int AddAgain(MemberSession session, ClusterMember member)
     {
         var text = $"{member.Name} is already a node of this cluster.";
         if (session.IsDryRun || session.Present.Contains(member.Name) || member.Name == session.Settings.Name
-            || (!member.IsLearner && session.Cib.Status.Find(member.Name) is not null))
+            || (!IsNew(session, member) && session.Cib.Status.Find(member.Name) is not null))
         {
             return ClusterCommands.Unchanged(session.Call, session.NodeList, text);
         }
