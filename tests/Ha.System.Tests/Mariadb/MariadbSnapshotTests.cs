@@ -54,6 +54,9 @@ public sealed class MariadbSnapshotTests
     public async Task A_position_beyond_the_truncated_binlog_is_not_promotable_even_for_the_next_daemon()
     {
         using var farm = await Start(isSplit: false);
+
+        // A new agent is idle. The old one would follow a slow commit with a dummy write, which recovery cannot remove.
+        farm.Begin("n1");
         farm.Signal("n2", "STOP");
         var insert = farm.Ask("n1", "insert into d.t values (0)", seconds: 120);
         await farm.Until("the prepared transaction", async () => await farm.Rule(
