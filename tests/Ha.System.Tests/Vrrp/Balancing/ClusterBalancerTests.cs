@@ -109,16 +109,18 @@ public sealed class ClusterBalancerTests
         using var cluster = new Cluster();
         await cluster.Create(2);
         await cluster.Shows("n1=in n2=in");
+        // The address may have started on n2, if that node reached a server first.
+        var beforeFault = cluster.Hosts[1].Log.Length;
         await cluster.Hosts[0].Run("nft 'add table ip fw; add chain ip fw out { type filter hook output priority 0; }; add rule ip fw out tcp dport 80 reject with tcp reset'");
         await cluster.Shows("n1=in n2=in", director: "n2");
         await cluster.Ha("node drain n1 --wait 2m");
         await cluster.Ha("node undrain n1 --wait 2m");
         await cluster.Shows("n1=in n2=in", director: "n2");
-        Assert.DoesNotMatch("(?i)stop of vip", cluster.Hosts[1].Log);
+        Assert.DoesNotMatch("(?i)stop of vip", cluster.Hosts[1].Log[beforeFault..]);
         Assert.Equal(["n1", "n2"], (await cluster.Lan.Sample(60, s_web, "direct")).Distinct().Order());
         await cluster.Hosts[0].Run("nft delete table ip fw");
         await cluster.Shows("n1=in n2=in");
-        Assert.Matches("(?i)stop of vip", cluster.Hosts[1].Log);
+        Assert.Matches("(?i)stop of vip", cluster.Hosts[1].Log[beforeFault..]);
     }
 
     [Fact, Trait("Tier", "full/balancers"), Requires(Need.Nftables, Need.Socat)]
