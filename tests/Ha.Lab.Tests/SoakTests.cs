@@ -1,6 +1,6 @@
 namespace Ha.Lab.Tests;
 
-[Requires(Need.Lab), Trait("Tier", "full/soak")]
+[Requires(Need.Lab), Trait("Tier", "release/soak")]
 public sealed class SoakTests
 {
     [Fact]

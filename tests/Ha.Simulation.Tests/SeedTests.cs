@@ -25,7 +25,7 @@ public sealed class SeedTests
         AssertNoProblem(FaultSchedule.FirstBriefSeed, GateBriefSeeds);
     }
 
-    [Fact, Trait("Tier", "full/sim")]
+    [Fact, Trait("Tier", "release/seeds")]
     public void The_rest_of_the_10000_seeds_break_no_invariant()
     {
         AssertNoProblem(GateLongSeeds, LongSeeds - GateLongSeeds);

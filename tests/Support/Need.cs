@@ -52,8 +52,11 @@ internal enum Need
     GuestHosts,
     ProductionHosts,
 
-    /// <summary>The root folders of Debian 12 and 13 hosts with Pacemaker, pcs, crmsh and PAF.</summary>
+    /// <summary>The root folder of Debian 13 hosts with Pacemaker, pcs, crmsh and PAF.</summary>
     SwitchingHosts,
+
+    /// <summary>The same for Debian 12.</summary>
+    Switching12Hosts,
 
     /// <summary>QEMU, and Debian hosts with their own kernel.</summary>
     KernelHosts,

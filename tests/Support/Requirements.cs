@@ -73,8 +73,8 @@ internal static class Requirements
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
         Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy_nftables", "deploy/lab/manual root"),
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
-        Need.SwitchingHosts => DebianRoot("trixie-*_pcs_crmsh_*", "deploy/lab/manual switching-root")
-            ?? DebianRoot("bookworm-*_pcs_crmsh_*", "deploy/lab/manual switching-12-root"),
+        Need.SwitchingHosts => DebianRoot("trixie-*_pcs_crmsh_*", "deploy/lab/manual switching-root"),
+        Need.Switching12Hosts => DebianRoot("bookworm-*_pcs_crmsh_*", "deploy/lab/manual switching-12-root"),
         Need.ProductionHosts => DebianRoot("trixie-postgresql_*_openssh-server", "deploy/lab/manual production-root"),
         Need.KernelHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")

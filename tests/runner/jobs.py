@@ -68,11 +68,14 @@ def split(suite: Suite, seconds: Mapping[str, int]) -> list[Job]:
 
 
 def in_order(jobs: Iterable[Job]) -> list[Job]:
-    """The gate comes first, so that simple failures show early. Long jobs start before short ones, to end together."""
+    """The gate comes first, and then short jobs before long ones, so that most failures show early.
+
+    The CPU is not idle while the long jobs end, because the simulations have waited for it.
+    """
 
     def position(job: Job) -> tuple[bool, bool, bool, int]:
         keeps_table_order = job.area == GATE and job.suite.project != LAB_PROJECT
-        return job.area != GATE, job.suite.is_release, not keeps_table_order, 0 if keeps_table_order else -job.seconds
+        return job.area != GATE, job.suite.is_release, not keeps_table_order, 0 if keeps_table_order else job.seconds
 
     return sorted(jobs, key=position)
 

@@ -28,6 +28,7 @@ DEBIAN_PACKAGES = {
     "matrix": LAB,
     "random": f"{LAB} debootstrap curl e2fsprogs",
     "pacemaker": f"{LAB} {PACEMAKER} debootstrap",
+    "pacemaker2": f"{LAB} debootstrap",
     "fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
     "vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
@@ -45,7 +46,8 @@ DEBIAN_PACKAGES = {
 DEBIAN_12, DEBIAN_13 = (f"env HA_DEBIAN_RELEASE={name} deploy/lab/debian root" for name in ("bookworm", "trixie"))
 ROOTS = {
     "random": ("deploy/lab/random-faults root",),
-    "pacemaker": ("deploy/lab/manual switching-root", "deploy/lab/manual switching-12-root"),
+    "pacemaker": ("deploy/lab/manual switching-root",),
+    "pacemaker2": ("deploy/lab/manual switching-12-root",),
     "fencing": (DEBIAN_12,),
     "databases": ("deploy/lab/manual production-root",),
     "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root"),

@@ -36,8 +36,8 @@ class JobTests(unittest.TestCase):
         [job] = jobs.split(Suite("full/lab", "Ha.System.Tests", "Tier=full/lab"), {"full/lab ATests.One": 90})
         self.assertEqual((True, jobs.DEFAULT_SECONDS), (job.is_whole_suite, job.seconds))
 
-    def test_the_gate_is_first_then_the_longest_and_the_release_tier_is_last(self) -> None:
-        order = [whole(UNIT, 1), whole(LAB, 90), whole(LAB, 20), whole(RIVALS, 500)]
+    def test_the_gate_is_first_then_the_shortest_and_the_release_tier_is_last(self) -> None:
+        order = [whole(UNIT, 1), whole(LAB, 20), whole(LAB, 90), whole(RIVALS, 5)]
         self.assertEqual(order, jobs.in_order(reversed(order)))
 
     def test_the_estimate_shares_slots_but_not_the_CPU_and_is_at_least_the_longest_job(self) -> None:
