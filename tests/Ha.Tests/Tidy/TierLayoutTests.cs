@@ -17,7 +17,7 @@ public sealed partial class TierLayoutTests
 
     [Fact]
     public void Each_tier_is_one_that_the_runner_knows() =>
-        Assert.All(TierTable.Read(), row => Assert.Matches("^(unit|gate|(full|release)/[a-z]+(-[a-z]+)*|inner)$", row.Tier));
+        Assert.All(TierTable.Read(), row => Assert.Matches("^(unit|gate|(full|release)/[a-z][a-z0-9]*(-[a-z]+)*|inner)$", row.Tier));
 
     [Fact]
     public void Unit_tests_start_no_process_and_open_no_socket() => AssertNoMatch(
