@@ -32,8 +32,15 @@ public sealed class VirtualRouterTests
     [Fact, Trait("Tier", "full/vrrp")]
     public void What_only_real_frames_show()
     {
-        var (code, output) = Lab.Tool("conform", Engine.Embedded);
+        var (code, output) = Lab.Tool("conform", Engine.Embedded, "--shared");
         Assert.True(code == 0 && output.Contains(" rows passed", StringComparison.Ordinal), output);
+    }
+
+    [Fact, Trait("Tier", "release/benchmarks")]
+    public void On_an_idle_machine_the_adverts_have_little_jitter()
+    {
+        var (code, output) = Lab.Tool("conform", Engine.Embedded, "--only", "wire");
+        Assert.True(code == 0 && output.Contains("SD-37  passed", StringComparison.Ordinal), output);
     }
 
     // The speed of a move depends on the machine, so the tool's limit for it is raised out of reach.
