@@ -113,7 +113,10 @@ class UnfencedHa(Ha):
 
     def apply(self, site: Site) -> None:
         site.on("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
-        site.on("d1", "ha apply --yes --wait=120s && ha conditions ack fencing-disabled")
+        site.on("d1", "ha apply --yes --wait=120s")
+        # A condition can be acknowledged once the cluster has recorded it.
+        acknowledge = "if ha conditions ack fencing-disabled > /dev/null 2>&1; then echo done; fi"
+        wait("the record of fencing-disabled", lambda: site.on("d1", acknowledge), every=2, limit=LIMIT_S)
 
     def state(self, site: Site, host: str) -> str:
         """The report of a split stays for ten minutes, and would hold up the next round."""
