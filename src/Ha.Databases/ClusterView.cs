@@ -24,8 +24,14 @@ public sealed record ClusterView(
     /// maintenance mode, because they take no part in a failover.</summary>
     public ValueList<(string Node, int Score)> Scores { get; init; }
 
-    /// <summary>The members that have published a <see cref="ServerView.WhyUnready"/>.</summary>
+    /// <summary>The members that have published a <see cref="DatabaseDecision.WhyUnready"/>.</summary>
     public ValueList<(string Node, string Why)> Unready { get; init; }
+
+    /// <summary>The managed members whose replicas run, and have replicated since they started.</summary>
+    public ValueList<string> Replicas { get; init; }
+
+    /// <summary>What the members have published about the shared settings.</summary>
+    public ValueList<(string Node, ChangeResult Result)> Changes { get; init; }
 
     /// <summary>The administrator's acceptance of a loss, if it applies to the current record.</summary>
     public AcceptedLoss? Accepted { get; init; }

@@ -42,8 +42,8 @@ public static class DatabaseFileChecks
         {
             Warn(
                 "HA2119", limit.Origin,
-                $"'{primitive.Id}': the agent refuses any promotion that could lose data, and each refusal counts as a failure. "
-                + $"With migration-threshold = {count}, these failures can stop a healthy replica. Commits on the primary can then block while they wait for a replica",
+                $"'{primitive.Id}': with migration-threshold = {count}, a replica stays stopped after that many failures, although it could run again. "
+                + "Commits on the primary can then block while they wait for a replica",
                 $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
         }
     }

@@ -15,6 +15,11 @@ internal sealed partial class DatabaseInstance
     // The published lag is rounded down to one of these, because each change is a commit to the replicated log.
     private static readonly int[] s_lagSteps = [0, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600];
 
+    // A server that has outlived the daemon is found by the next probe.
+    private static readonly TimeSpan s_foreignAfter = TimeSpan.FromSeconds(15);
+
+    private TimeSpan? _foreignSince;
+    private bool _hasForeignNote;
     private TimeSpan? _steppedAt;
     private (long Serial, ulong SystemId, DataTrust Trust, bool IsRunning)? _volunteered;
     private long _withoutQuorumAt;
@@ -47,8 +52,11 @@ internal sealed partial class DatabaseInstance
     private TimeSpan ObservedSilence()
     {
         CheckQuorum();
-        var at = Volatile.Read(ref _withoutQuorumAt);
-        return MonitorRules.ObservedSilence(_server.Silence, at == 0 ? null : _server.Time.GetElapsedTime(at));
+        var (at, silence) = (Volatile.Read(ref _withoutQuorumAt), _server.Silence);
+
+        // A server that has failed stays failed until it responds.
+        return silence >= _failedSilence ? silence
+            : MonitorRules.ObservedSilence(silence, at == 0 ? null : _server.Time.GetElapsedTime(at));
     }
 
     // A connection that breaks during this pass must not fail a start, because the loop repeats the pass.
@@ -106,8 +114,24 @@ internal sealed partial class DatabaseInstance
             await Adapter.ObserveForeign(cancel);
         }
 
+        await ReportForeignServer(cancel);
         await Volunteer(cancel);
         await _kept.Manage(cancel);
+    }
+
+    // The server is not stopped, because an administrator may be restoring a backup with it.
+    private async Task ReportForeignServer(CancellationToken cancel)
+    {
+        var isStopped = _state.Role == ServerRole.Stopped;
+        _foreignSince = isStopped && _server.Process.IsAlive() ? _foreignSince ?? Now : null;
+        var isForeign = Now - _foreignSince > s_foreignAfter;
+        if (isStopped && (isForeign || _hasForeignNote))
+        {
+            const string note = "a database server runs on this node although the cluster has not started it, so clients could write to it unnoticed. Shut it down";
+            await _facts.PublishNote(isForeign ? note : "", cancel);
+        }
+
+        _hasForeignNote = isForeign;
     }
 
     // The start action sets ignoresPause, so that entering maintenance mode does not interrupt a start in progress.
@@ -155,6 +179,7 @@ internal sealed partial class DatabaseInstance
         }
 
         EndPause();
+        _synchronousAt = _facts.Record is { Needed: > 0 } ? Now : _synchronousAt;
         if (decision.HasExited && _state.Role == ServerRole.Primary)
         {
             // The monitor publishes the score, which depends on whether a standby can take over.
@@ -174,10 +199,23 @@ internal sealed partial class DatabaseInstance
             return;
         }
 
-        var warning = await Act(decision, cancel);
+        var warning = await ActDespiteFullDisk(decision, cancel);
         if (!MonitorRules.KeepsLastResult(_state, server))
         {
             await Publish(server, decision, warning, cancel);
+        }
+    }
+
+    // The agent's own files fail too, and that must not keep it from publishing the state of the disk.
+    private async Task<string> ActDespiteFullDisk(DatabaseDecision decision, CancellationToken cancel)
+    {
+        try
+        {
+            return await Act(decision, cancel);
+        }
+        catch (Exception e) when (IsExpected(e) && _state.UnwritableSince is not null)
+        {
+            return "";
         }
     }
 
@@ -201,6 +239,11 @@ internal sealed partial class DatabaseInstance
             case DatabaseAction.Launch:
                 var error = await Adapter.Launch(cancel);
                 _state = DatabaseMachine.Finish(_state, decision, new RepairResult(error), Now);
+                break;
+            case DatabaseAction.FallBack:
+                _server.Log($"returning to the last settings with which the server started, because {decision.Problem}");
+                Adapter.FallBack(decision.Problem);
+                _state = DatabaseMachine.Finish(_state, decision, RepairResult.Done, Now);
                 break;
             case DatabaseAction.Rewind or DatabaseAction.Clone or DatabaseAction.Restart:
                 _isRepairing = true;
@@ -368,11 +411,11 @@ internal sealed partial class DatabaseInstance
         _warning = note.Length == 0 ? null : new Warning(note, _warning?.Since ?? Now);
         await Task.WhenAll(
             _facts.PublishNote(note, cancel), PublishService(decision, restart, cancel),
-            _facts.PublishFinding(server.Finding, cancel),
+            _facts.PublishFinding(decision.Finding, cancel),
             _facts.Publish(
                 DatabaseNames.RejectedBy, server.RejectedBy.IsEmpty ? null : string.Join(' ', server.RejectedBy),
                 cancel),
-            _facts.Publish(DatabaseNames.Unready, server.WhyUnready.Length > 0 ? server.WhyUnready : null, cancel),
+            _facts.Publish(DatabaseNames.Unready, decision.WhyUnready is [_, ..] why ? SafeText.Of(why) : null, cancel),
             decision.Action == DatabaseAction.Lead && server.Settings is { } digests
                 ? _facts.PublishOption(DatabaseNames.Settings, digests, cancel) : Task.CompletedTask,
             decision.DropsRequest ? _facts.Publish(DatabaseNames.Request, null, cancel) : Task.CompletedTask);

@@ -1,10 +1,18 @@
+using Ha.Resources.Agents;
 using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Databases;
 
-/// <summary>The promote action.</summary>
+/// <summary>The promote action. Until the record is committed, a failure changes nothing for the other nodes. After
+/// that, the previous record is restored if the server has accepted no write.</summary>
 internal sealed partial class DatabaseInstance
 {
+    // How long a candidate may apply its log although the last primary is ready.
+    private static readonly TimeSpan s_backlogPatience = TimeSpan.FromSeconds(10);
+
+    // True while an error would be this node's own, and not a refusal that any candidate would get.
+    private bool _isOwnStep;
+
     /// <summary>Promotes the server: compares its data with the other nodes', commits the new record, and only then
     /// enables writes.</summary>
     public async Task<(int Code, string Reason)> Promote(TimeSpan limit, CancellationToken cancel)
@@ -21,11 +29,12 @@ internal sealed partial class DatabaseInstance
         }
 
         string Describe() => $"applying its log before the promotion{(Adapter.Backlog is [_, ..] left ? $", {left} left" : "")}";
-        var error = await WithProgress(TakeOver(limit / 2, cancel), Describe);
+        var error = await WithProgress(OrError(() => TakeOver(limit / 2, cancel)), Describe);
         _server.MarkReplied();
         if (error.Length > 0)
         {
             _server.Log($"promotion failed: {error}");
+            await (_isOwnStep ? GiveUpScore() : Task.CompletedTask);
             return (Failed, error);
         }
 
@@ -37,9 +46,10 @@ internal sealed partial class DatabaseInstance
     private async Task<string> TakeOver(TimeSpan limit, CancellationToken cancel)
     {
         _timings.Begin();
+        _isOwnStep = true;
 
         // This comes before the poll, because the other nodes' answers expire.
-        if (await Adapter.ApplyBacklog(limit, cancel) is { Length: > 0 } stalled)
+        if (await ApplyBacklog(limit, cancel) is { Length: > 0 } stalled)
         {
             return stalled;
         }
@@ -47,34 +57,73 @@ internal sealed partial class DatabaseInstance
         var (allowed, error) = await _poll.WaitUntilAllowed(cancel);
         if (allowed is not var (own, answer))
         {
+            _isOwnStep = false;
             return error;
         }
 
-        var seen = _facts.Record;
+        var cluster = View();
+        var seen = cluster.Record;
         (var record, error) = await Adapter.PreparePromotion(
             DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
-        error = record is null ? error : await MarkUnchecked(own, answer.Unchecked, cancel);
-        if (error.Length == 0 && seen is not null && DatabaseMachine.IsLossy(Adapter.Policy, own, answer))
-        {
-            error = await _facts.UpdateOption(
-                DatabaseNames.LossyEra, _ => FormattableString.Invariant($"{seen.Reached.Timeline}"), cancel);
-        }
-
+        error = record is null ? error : await RecordRisks(seen, own, answer, cancel);
         if (record is null || error.Length > 0)
         {
             return error;
         }
 
         _timings.Chosen();
-        var committing = _facts.CommitRecord(seen, record, cancel);
-        error = await Adapter.RequireStandbys(record, limit, cancel);
-        var refused = await committing;
-        if (refused.Length > 0 || error.Length > 0)
+        if (await Adapter.RequireStandbys(record, limit, cancel) is { Length: > 0 } unprepared)
         {
-            return refused.Length > 0 ? "the server was not promoted, because the agent could not make sure that the CIB records this node as the new primary. "
-                + $"Cause: {refused}" : error;
+            return unprepared;
         }
 
+        if (await _facts.CommitRecord(seen, record, cancel) is { Length: > 0 } refused)
+        {
+            _isOwnStep = false;
+            return "the server was not promoted, because the agent could not make sure that the CIB records this node as the new primary. "
+                + $"Cause: {refused}";
+        }
+
+        error = await EnableWrites(seen, record, answer, limit, cancel);
+        if (error.Length > 0 && DatabaseMachine.RestoredRecord(cluster, record, answer) is { } previous)
+        {
+            await TakeBack(record, previous, own, limit, cancel);
+        }
+
+        return error;
+    }
+
+    private async Task<string> ApplyBacklog(TimeSpan limit, CancellationToken cancel)
+    {
+        using var overtaken = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        var (applying, began) = (Adapter.ApplyBacklog(limit, overtaken.Token), Now);
+        while (!applying.IsCompleted && !(Now - began > s_backlogPatience && ReadinessRules.IsLastPrimaryReady(View())))
+        {
+            await Task.WhenAny(applying, Task.Delay(s_interval, _server.Time, CancellationToken.None));
+        }
+
+        if (applying.IsCompleted)
+        {
+            return await applying;
+        }
+
+        await overtaken.CancelAsync();
+        await ((Task)applying).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return $"the server is still applying its log, and the last primary {_facts.Record?.Primary} is ready first. That node takes its role back";
+    }
+
+    private async Task<string> RecordRisks(
+        SyncRecord? seen, DataReport own, PromotionAnswer.Yes answer, CancellationToken cancel)
+    {
+        var error = await MarkUnchecked(own, answer.Unchecked, cancel);
+        return error.Length > 0 || seen is null || !DatabaseMachine.IsLossy(Adapter.Policy, own, answer) ? error
+            : await _facts.UpdateOption(
+                DatabaseNames.LossyEra, _ => FormattableString.Invariant($"{seen.Reached.Timeline}"), cancel);
+    }
+
+    private async Task<string> EnableWrites(
+        SyncRecord? seen, SyncRecord record, PromotionAnswer.Yes answer, TimeSpan limit, CancellationToken cancel)
+    {
         // Publish the primary's score before the promotion is reported. Otherwise the scheduler would move the role to
         // a standby with a higher score. A new database is degraded from the start, because it has no standby yet.
         _timings.Committed();
@@ -85,7 +134,7 @@ internal sealed partial class DatabaseInstance
                 : Task.FromResult(""),
             answer.IsLossAccepted ? _facts.ClearSharedAcceptLoss(seen?.Serial ?? 0, cancel) : Task.FromResult(""));
         _isPromotionBegun = true;
-        error = await Adapter.EnableWrites(record, limit, cancel);
+        var error = await OrError(() => Adapter.EnableWrites(record, limit, cancel));
         await publishing;
         if (error.Length == 0)
         {
@@ -94,6 +143,43 @@ internal sealed partial class DatabaseInstance
         }
 
         return error;
+    }
+
+    private async Task TakeBack(
+        SyncRecord record, SyncRecord previous, DataReport own, TimeSpan limit, CancellationToken cancel)
+    {
+        _server.RestartTimeout?.Invoke();
+        if (!await Adapter.UndoPromotion(own, limit))
+        {
+            return;
+        }
+
+        // The server is down, and the reconcile loop starts it again as a replica.
+        Enter(ServerRole.Standby);
+        if ((await _facts.CommitRecord(record, previous, cancel)).Length == 0)
+        {
+            await Announce($"the promotion was taken back before the server accepted a write, so {previous.Primary} counts as the last primary again", cancel);
+        }
+    }
+
+    // The scheduler plans again as soon as it has the result, so the score cannot wait for the reconcile loop.
+    private Task GiveUpScore()
+    {
+        _state = _state with { PromotionFailedAt = Now };
+        var score = _server.Process.IsAlive() ? ReadinessRules.AfterFailure(_facts.ScoreOf(_facts.Cluster.Self)) : null;
+        return WithDeadline(cancel => _facts.PublishScore(score, cancel));
+    }
+
+    private async Task<string> OrError(Func<Task<string>> step)
+    {
+        try
+        {
+            return await step();
+        }
+        catch (Exception e) when (IsExpected(e))
+        {
+            return SafeText.Of(e.Message);
+        }
     }
 
     // Publishes how far long work has got, until it ends.

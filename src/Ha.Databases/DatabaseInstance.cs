@@ -16,6 +16,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     private static readonly TimeSpan s_publishTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_progressInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_successorTimeout = TimeSpan.FromSeconds(30);
     private static readonly DatabaseDecision s_joining = new(DatabaseAction.Wait, "the server is being set up as a replica");
     private static readonly DatabaseDecision s_idle = new(DatabaseAction.Wait);
 
@@ -40,6 +41,12 @@ internal sealed partial class DatabaseInstance : IDisposable
     private long? _promotedAt;
     private long? _busyAt;
     private int _watched;
+
+    // When the record last promised that a replica has every commit.
+    private TimeSpan? _synchronousAt;
+
+    // The silence at which a monitor has failed the server.
+    private TimeSpan? _failedSilence;
 
     // True from a start until the next monitor. The result of a start cannot say that the replica is degraded, so the
     // node's note does.
@@ -105,16 +112,10 @@ internal sealed partial class DatabaseInstance : IDisposable
 
         Enter(ServerRole.Standby);
         _awaitsMonitor = true;
-        var (server, decision) = await Decide(cancel, ignoresPause: true);
+        var (_, decision) = await Decide(cancel, ignoresPause: true);
         if (decision.Action == DatabaseAction.Launch)
         {
-            await Act(decision, cancel);
-            (server, decision) = await Decide(cancel);
-            while (server is { Phase: ServerPhase.Silent, WhyStuck: "" } && Now - began < limit / 2)
-            {
-                await Task.Delay(s_readyInterval, _server.Time, cancel);
-                (server, decision) = await Decide(cancel);
-            }
+            (var server, decision) = await Launch(decision, began + (limit / 2), cancel);
 
             // A full disk or unusable data is not a failed start, because the reconcile loop deals with both.
             if (server is { Phase: ServerPhase.Down, DiskWarning: "", Divergence: null })
@@ -156,7 +157,8 @@ internal sealed partial class DatabaseInstance : IDisposable
         await publishing;
         await WithDeadline(cancel => Task.WhenAll(
             Adapter.Hold(cancel), _facts.PublishNote(warning, cancel), PublishService(s_idle, "", cancel),
-            _facts.PublishFinding(null, cancel),
+            _facts.PublishFinding(null, cancel), _facts.Publish(DatabaseNames.Unready, null, cancel),
+            _facts.Publish(DatabaseNames.Change, null, cancel),
             warning.Length == 0 ? Task.CompletedTask : Announce(warning, cancel),
             _final is { } final && final.Serial == _facts.Record?.Serial && _facts.Cluster.IsActive
                 ? _facts.UpdateOption(DatabaseNames.Stopped, _ => final.Text, cancel) : Task.CompletedTask));
@@ -172,6 +174,7 @@ internal sealed partial class DatabaseInstance : IDisposable
             return (Ok, "");
         }
 
+        await (hasSuccessor ? WaitForSuccessor() : Task.CompletedTask);
         var began = Now;
         using var locked = await _serverLock.Interrupt();
         var wasPrimary = IsIntactPrimary;
@@ -222,6 +225,8 @@ internal sealed partial class DatabaseInstance : IDisposable
                     || (_busyAt is { } at && _server.Time.GetElapsedTime(at) < Adapter.Policy.SilenceTimeout),
                 isDiskFull: silence > Adapter.Policy.SilenceTimeout && _server.DiskWarning().Length > 0,
                 lastError: _server.LastError);
+            _failedSilence = running.Code is Failed or FailedPromoted && silence > Adapter.Policy.SilenceTimeout
+                ? _server.Silence : null;
             return !isProbe && _warning is { } warning
                 ? MonitorRules.WithWarning(running, warning.Text, Now - warning.Since) : running;
         }
@@ -251,6 +256,41 @@ internal sealed partial class DatabaseInstance : IDisposable
     {
         _serverLock.Dispose();
         _server.Dispose();
+    }
+
+    // Returns when the server responds, has exited even with its last settings, or is still starting at the deadline.
+    private async Task<(ServerView Server, DatabaseDecision Decision)> Launch(
+        DatabaseDecision launch, TimeSpan deadline, CancellationToken cancel)
+    {
+        await Act(launch, cancel);
+        var (server, decision) = await Decide(cancel);
+        while (server is { Phase: ServerPhase.Silent, WhyStuck: "" } && Now < deadline)
+        {
+            await Task.Delay(s_readyInterval, _server.Time, cancel);
+            (server, decision) = await Decide(cancel);
+        }
+
+        if (decision.Action != DatabaseAction.FallBack)
+        {
+            return (server, decision);
+        }
+
+        await Act(decision, cancel);
+        return await Launch(launch, deadline, cancel);
+    }
+
+    // Runs without the server lock, because the reconcile loop makes the replica synchronous again. Clients are served
+    // meanwhile. A replica that has been away for long would not catch up in time.
+    private async Task WaitForSuccessor()
+    {
+        var began = Now;
+        while (began - _synchronousAt < s_successorTimeout && Now - began < s_successorTimeout && IsIntactPrimary
+            && _facts.Cluster.IsActive && _state.UnwritableSince is null
+            && ReadinessRules.AwaitsSuccessor(Adapter.Policy, View()))
+        {
+            _server.RestartTimeout?.Invoke();
+            await Task.Delay(s_interval, _server.Time);
+        }
     }
 
     // A failed stop would get the node fenced, so an error such as a full disk must not end it.

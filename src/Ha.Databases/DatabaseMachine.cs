@@ -16,6 +16,9 @@ namespace Ha.Databases;
 /// administrator, its message has the command that lets it continue.</para>
 /// <para>6. A busy or slow server has not failed, and is killed only when its time has run out
 /// (<see cref="MonitorRules"/>).</para>
+/// <para>7. A primary that cannot write hands its role to a replica that can (<see cref="DiskRules"/>).</para>
+/// <para>8. A failed step is taken back: a candidate gives up its score, and a server that does not start returns to
+/// its last settings (<see cref="ChangeRules"/>).</para>
 /// <para>In maintenance mode the machine only observes and reports (<see cref="PauseRules"/>).</para>
 /// </remarks>
 public static class DatabaseMachine
@@ -27,14 +30,23 @@ public static class DatabaseMachine
     private static readonly TimeSpan s_successorTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the state after the scheduler has requested a role.</summary>
-    public static DatabaseState Enter(DatabaseState state, ServerRole role, TimeSpan now) =>
-        new() { Role = role, RoleSince = now, Repairs = state.Repairs, IsRecloning = state.IsRecloning };
+    public static DatabaseState Enter(DatabaseState state, ServerRole role, TimeSpan now) => new()
+    {
+        Role = role,
+        RoleSince = now,
+        Repairs = state.Repairs,
+        IsRecloning = state.IsRecloning,
+        FreeSpace = state.FreeSpace,
+        HandedOverAt = state.HandedOverAt,
+        PromotionFailedAt = role == ServerRole.Primary ? null : state.PromotionFailedAt,
+    };
 
     /// <summary>Returns the next state and what to do.</summary>
     public static (DatabaseState Next, DatabaseDecision Decision) Step(
         DatabasePolicy policy, DatabaseState state, ClusterView cluster, ServerView server, TimeSpan now)
     {
         state = RepairRules.Track(ReadinessRules.Track(state, server, now), cluster, now);
+        state = DiskRules.Track(state, server, now);
         if (server.Phase == ServerPhase.Up)
         {
             state = state with { WasUp = true, Launches = 0 };
@@ -52,8 +64,15 @@ public static class DatabaseMachine
         {
             Restore = server.Drifts.Where(drift => drift.CanRestore).ToValueList(),
             Notes = [.. server.Drifts.Select(drift => drift.Problem), .. decision.Notes],
+            Finding = server.Finding,
+            WhyUnready = server.WhyUnready,
         };
         var complete = ReadinessRules.Complete(policy, state, cluster, server, decision, now);
+        state = state with
+        {
+            ProblemSince = complete.Problem.Length > 0 && cluster.IsPrimaryUp ? state.ProblemSince ?? now : null,
+            HandedOverAt = complete.Score == PromotionScoreRules.HandingOver ? now : state.HandedOverAt,
+        };
         return (state, cluster.IsPaused ? PauseRules.Restrain(cluster, server, complete) : complete);
     }
 
@@ -97,6 +116,20 @@ public static class DatabaseMachine
     /// the former standbys no longer hold the acknowledged transactions.</summary>
     public static SyncRecord? BaseRecord(SyncRecord? record, DataReport own, PromotionAnswer.Yes allowed) =>
         record is null || !allowed.IsLossAccepted ? record : record with { SystemId = own.SystemId, SyncStandbys = [] };
+
+    /// <summary>Returns the record that takes back a promotion whose server has accepted no write. Returns null if
+    /// there is no other primary to return to, or if the promotion has also settled doubts about the data.</summary>
+    /// <param name="before">The cluster state before the promotion.</param>
+    public static SyncRecord? RestoredRecord(ClusterView before, SyncRecord failed, PromotionAnswer.Yes allowed)
+    {
+        if (before is not { Record: { } previous, IsLastPrimary: false, MayBeOutdated: false })
+        {
+            return null;
+        }
+
+        return allowed is { IsLossAccepted: false, Unchecked.IsEmpty: true }
+            ? previous with { Serial = failed.Serial + 1 } : null;
+    }
 
     /// <summary>True if a promotion must be recorded as the <see cref="ClusterView.LossyEra"/>.</summary>
     public static bool IsLossy(DatabasePolicy policy, DataReport own, PromotionAnswer.Yes allowed) =>
@@ -257,6 +290,11 @@ public static class DatabaseMachine
 
         var error = state.LastError.Length > 0 ? state.LastError
             : state.Launches > 0 ? $"the server exited during startup: {server.Problem}" : "the server is starting";
+        if (state.Launches > 0 && server is { HasUntriedSettings: true, DiskWarning: "" })
+        {
+            return new DatabaseDecision(DatabaseAction.FallBack, error);
+        }
+
         if (state.Launches >= MaxLaunches && server.DiskWarning.Length == 0)
         {
             return new DatabaseDecision(DatabaseAction.Wait, error) { Failure = error };

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Databases;
 
@@ -37,6 +38,15 @@ public static class DatabaseNames
     /// <summary>Cluster option: the name of a PostgreSQL primary, and the slots of its consumers.</summary>
     public const string Slots = "slots";
 
+    /// <summary>Cluster option: the absent members for which a PostgreSQL primary retains WAL.</summary>
+    public const string Absent = "absent";
+
+    /// <summary>Cluster option: the name of a MariaDB or MySQL primary, and the digests of its tables.</summary>
+    public const string Tables = "tables";
+
+    /// <summary>Node attribute: the server's <see cref="ChangeResult"/>.</summary>
+    public const string Change = "change";
+
     /// <summary>Cluster option: the role of this site; see <see cref="SiteRules"/>.</summary>
     public const string Site = "site";
 
@@ -46,7 +56,7 @@ public static class DatabaseNames
     /// <summary>Node attribute: the <see cref="UpstreamState"/>.</summary>
     public const string Upstream = "upstream";
 
-    /// <summary>Node attribute: the <see cref="ServerView.WhyUnready"/> of a replica.</summary>
+    /// <summary>Node attribute: the <see cref="DatabaseDecision.WhyUnready"/>.</summary>
     public const string Unready = "unready";
 
     /// <summary>Node attribute: how far a long promotion or copy has got.</summary>
@@ -100,8 +110,10 @@ public static class DatabaseNames
     /// <summary>The agents that use these names.</summary>
     public static IReadOnlyList<string> AgentTypes => UnfencedPair.DatabaseTypes;
 
-    /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>.</summary>
-    public static string Of(string agentType, string word, string resource) => $"{agentType}-{word}-{resource}";
+    /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>. An option that
+    /// release 1.0 lacks has the prefix by which that release knows it as internal.</summary>
+    public static string Of(string agentType, string word, string resource) =>
+        $"{(word is Absent or Tables ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
 
     /// <summary>True for an option that only mirrors a server's state, so that its changes are no events.</summary>
     public static bool IsObservation(string option) =>

@@ -60,8 +60,11 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
     /// <summary>True if a server that used to respond has left the agent's queries unanswered for too long.</summary>
     public bool HasStoppedResponding(TimeSpan limit) => Silence > limit && Unanswered > limit;
 
+    /// <summary>Returns the free space of the data's fullest disk.</summary>
+    public virtual DiskUse Disk() => DiskSpace.Of(Account, data);
+
     /// <summary>Returns a warning if a disk of the data is nearly full, otherwise empty.</summary>
-    public virtual string DiskWarning() => DiskSpace.Warning(Account, data);
+    public string DiskWarning() => Disk().Warning;
 
     /// <summary>Limits the size of the file that receives the running server's output. It checks once a minute, and in
     /// the background, so that the copy never delays a failover.</summary>

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Databases;
 
@@ -39,6 +40,21 @@ public sealed record DatabaseState
 
     /// <summary>Samples of the received position that the server has not applied yet, oldest first.</summary>
     public ValueList<(TimeSpan At, ulong Received)> Backlog { get; init; }
+
+    /// <summary>Since when a replica has had a problem although there is a primary; null while it has none.</summary>
+    public TimeSpan? ProblemSince { get; init; }
+
+    /// <summary>Since when the disk has been full or has failed writes; null while it has not.</summary>
+    public TimeSpan? UnwritableSince { get; init; }
+
+    /// <summary>Samples of the disk's free space, oldest first. They survive a change of the role.</summary>
+    public ValueList<(TimeSpan At, long Bytes)> FreeSpace { get; init; }
+
+    /// <summary>When the server last asked for a successor. It survives a change of the role.</summary>
+    public TimeSpan? HandedOverAt { get; init; }
+
+    /// <summary>When a step of a promotion last failed on this node. It survives a change of the role.</summary>
+    public TimeSpan? PromotionFailedAt { get; init; }
 }
 
 /// <summary>The repairs that were tried under one primary.</summary>
@@ -63,6 +79,9 @@ public enum DatabaseAction
 
     /// <summary>Start the server as a replica.</summary>
     Launch,
+
+    /// <summary>Return to the last settings with which the server started.</summary>
+    FallBack,
 
     /// <summary>Make the server replicate from the current primary, or keep it doing so.</summary>
     Follow,
@@ -126,6 +145,13 @@ public sealed record DatabaseDecision(DatabaseAction Action, string Problem = ""
 
     /// <summary>Warnings that make the cluster degraded.</summary>
     public ValueList<string> Notes { get; init; }
+
+    /// <summary>What keeps a primary from serving its clients; null for nothing.</summary>
+    public Finding? Finding { get; init; }
+
+    /// <summary>Why a replica is no target for a switchover, or a primary could not return as a replica; empty if
+    /// there is no such reason.</summary>
+    public string WhyUnready { get; init; } = "";
 
     /// <summary>The promotion score; null if the node must not be promoted.</summary>
     public int? Score { get; init; }

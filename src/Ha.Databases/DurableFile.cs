@@ -8,13 +8,26 @@ namespace Ha.Databases;
 internal static class DurableFile
 {
     private const int ReadOnlyCloseOnExec = 0x80000;
+    private const string StagedSuffix = ".next";
 
     /// <summary>Replaces a file's contents, readable only by its owner.</summary>
     /// <param name="mustSurvive">False if the old contents may reappear after a power failure, which saves one
     /// sync.</param>
     public static void Write(string path, string text, bool mustSurvive = true)
     {
-        var next = path + ".ha";
+        WriteNew(path + ".ha", text);
+        Replace(path, path + ".ha", mustSurvive);
+    }
+
+    /// <summary>Does the part of <see cref="Write"/> that needs free space. The file keeps its contents until
+    /// <see cref="Complete"/> is called.</summary>
+    public static void Stage(string path, string text) => WriteNew(path + StagedSuffix, text);
+
+    /// <summary>Replaces a file with the contents that were given to <see cref="Stage"/>.</summary>
+    public static void Complete(string path) => Replace(path, path + StagedSuffix, mustSurvive: true);
+
+    private static void WriteNew(string next, string text)
+    {
         File.Delete(next);
         var options = new FileStreamOptions
         {
@@ -22,12 +35,13 @@ internal static class DurableFile
             Access = FileAccess.Write,
             UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
         };
-        using (var file = new FileStream(next, options))
-        {
-            file.Write(Encoding.UTF8.GetBytes(text));
-            file.Flush(flushToDisk: true);
-        }
+        using var file = new FileStream(next, options);
+        file.Write(Encoding.UTF8.GetBytes(text));
+        file.Flush(flushToDisk: true);
+    }
 
+    private static void Replace(string path, string next, bool mustSurvive)
+    {
         File.Move(next, path, overwrite: true);
         if (mustSurvive)
         {

@@ -69,6 +69,12 @@ internal interface IDatabaseAdapter
     /// <summary>Starts the server as a replica, and returns when its process exists.</summary>
     Task<string> Launch(CancellationToken cancel);
 
+    /// <summary>Takes back the <see cref="ServerView.HasUntriedSettings"/> of a server that is down.</summary>
+    /// <param name="cause">Why it did not start.</param>
+    void FallBack(string cause)
+    {
+    }
+
     /// <summary>Makes the server replicate from the recorded primary, or keeps it doing so.</summary>
     Task Follow(CancellationToken cancel);
 
@@ -132,12 +138,16 @@ internal interface IDatabaseAdapter
     Task<(SyncRecord? Record, string Error)> PreparePromotion(
         SyncRecord? previous, DataReport own, TimeSpan limit, CancellationToken cancel);
 
-    /// <summary>Makes commits wait for the standbys of the new record. Runs while that record is being
-    /// committed.</summary>
+    /// <summary>Makes commits wait for the standbys of the new record. Runs before that record is committed, so it
+    /// also does everything else that can fail and that a replica may do.</summary>
     Task<string> RequireStandbys(SyncRecord record, TimeSpan limit, CancellationToken cancel);
 
     /// <summary>Lets the server accept writes. Called only after the record is committed.</summary>
     Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel);
+
+    /// <summary>Makes sure that a failed <see cref="EnableWrites"/> takes no effect later. Returns true only if the
+    /// server has accepted no write, and no node has stored anything that the previous record would misread.</summary>
+    Task<bool> UndoPromotion(DataReport own, TimeSpan limit) => Task.FromResult(false);
 
     /// <summary>Returns a counter that increases with each commit, or null if the server does not respond.</summary>
     Task<long?> CountCommits();

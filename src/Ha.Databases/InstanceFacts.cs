@@ -211,6 +211,11 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
                 .Select(one => (one.Node, one.Score!.Value)).ToValueList(),
             Unready = members.Select(node => (Node: node, Why: Published(node, DatabaseNames.Unready) ?? ""))
                 .Where(one => one.Why.Length > 0).ToValueList(),
+            Replicas = members.Where(node => !IsPausedOn(node) && (Published(node, DatabaseNames.Lag) is not null
+                || facts.Attribute(node, DatabaseNames.Readable(resource)) is not null)).ToValueList(),
+            Changes = members.Select(node => (Node: node, Text: Published(node, DatabaseNames.Change)))
+                .Where(one => one.Text is not null).Select(one => (one.Node, ChangeResult.Parse(one.Text!)))
+                .ToValueList(),
             Accepted = AcceptedLoss,
             MayBeOutdated = Option(DatabaseNames.Outdated) == record?.Serial.ToString(CultureInfo.InvariantCulture),
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,

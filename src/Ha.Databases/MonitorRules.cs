@@ -19,9 +19,10 @@ public static class MonitorRules
     public static TimeSpan GraceOf(TimeSpan timeout) => timeout - (timeout / 4 < s_killTime ? timeout / 4 : s_killTime);
 
     /// <summary>True if a step must leave the last decision and its published results in place. A server that used to
-    /// respond keeps them until its silence counts as a failure.</summary>
+    /// respond keeps them until its silence counts as a failure, which it never does on a full disk.</summary>
     public static bool KeepsLastResult(DatabaseState state, ServerView server) =>
-        server.Phase == ServerPhase.Silent && state.WasUp;
+        server.Phase == ServerPhase.Silent && state.WasUp
+        && (state.Role != ServerRole.Primary || state.UnwritableSince is null);
 
     /// <summary>Returns the part of a server's silence that counts against it. The agent sends no queries without
     /// quorum, and the survivor of two nodes would otherwise restart its healthy server after a slow fencing.</summary>
@@ -33,8 +34,8 @@ public static class MonitorRules
     /// <param name="last">The latest decision.</param>
     /// <param name="silence">How long a server that used to respond has not done so.</param>
     /// <param name="isBusy">True if the server is running a long command.</param>
-    /// <param name="isDiskFull">True if the disk is full. The server then hangs, but recovers when space is freed, and
-    /// its replicas have the same amount of data.</param>
+    /// <param name="isDiskFull">True if the disk is full. The server then hangs, but recovers when space is freed. A
+    /// restart would not help, so <see cref="DiskRules"/> decides.</param>
     /// <param name="lastError">Why the latest query failed.</param>
     public static (int Code, string Reason) OfRunning(
         DatabasePolicy policy, ServerRole role, DatabaseDecision last, TimeSpan silence, bool isBusy, bool isDiskFull,

@@ -18,7 +18,7 @@ public static class PauseRules
             ? $"the cluster's primary database server on {record.Primary}" : "any other primary database server";
         var postponed = decision.Action switch
         {
-            DatabaseAction.Launch => $"the database server is not running, and will be started {Later}",
+            DatabaseAction.Launch or DatabaseAction.FallBack => $"the database server is not running, and will be started {Later}",
             DatabaseAction.Restart => $"the requested restart of the database server will take place {Later}",
             DatabaseAction.Rewind => $"the data on {cluster.Self} has diverged from the primary's, and will be rewound {Later}",
             DatabaseAction.Clone => $"the data on {cluster.Self} will be replaced with a copy of the primary's data {Later}. Any old data is moved to a backup directory. Cause: {cause}",

@@ -54,6 +54,21 @@ public static class PromotionScoreRules
     /// position to a candidate.</summary>
     public const int Excluded = -2;
 
+    /// <summary>The score of a running primary that cannot write, which makes the scheduler switch over. Unlike
+    /// <see cref="Unfit"/>, it does not make the replicas disconnect before the demotion.</summary>
+    public const int HandingOver = -3;
+
+    /// <summary>Divides the score of a candidate that is short of space. That ranks it below all that are not, and
+    /// keeps the order among its like.</summary>
+    public const int ShortageDivisor = 10;
+
+    /// <summary>Divides the score of a candidate whose promotion has just failed, so that any other goes
+    /// first.</summary>
+    public const int FailureDivisor = 100;
+
+    /// <summary>A divided score is never above this, and the score of a sound synchronous standby always is.</summary>
+    public const int HighestReduced = 100;
+
     /// <summary>The score of the node whose data the administrator has chosen with <c>ha db adopt</c>.</summary>
     public const int Chosen = 2000;
 

@@ -20,6 +20,12 @@ public static class ReadinessRules
     // An interruption of replication that is shorter than this, such as a failover, does not affect reads.
     private static readonly TimeSpan s_interruption = TimeSpan.FromSeconds(3);
 
+    // A replica has a problem for a moment after each start and each change of primary.
+    private static readonly TimeSpan s_lastingProblem = TimeSpan.FromSeconds(5);
+
+    // Long enough for another candidate's promotion to begin, and short in case only this node can be promoted.
+    private static readonly TimeSpan s_failureMemory = TimeSpan.FromSeconds(30);
+
     /// <summary>Records whether the server replicates, and samples its backlog.</summary>
     public static DatabaseState Track(DatabaseState state, ServerView server, TimeSpan now)
     {
@@ -46,12 +52,7 @@ public static class ReadinessRules
         if (state.Role != ServerRole.Standby)
         {
             var isLeading = state.Role == ServerRole.Primary && decision.Failure.Length == 0;
-            return !isLeading ? decision : decision with
-            {
-                Score = PromotionScoreRules.Primary,
-                Notes = NonEmpty(
-                    [.. decision.Notes, server.DiskWarning, UnchosenRisk(policy, cluster), WhyNoneIsReady(cluster)]),
-            };
+            return isLeading ? OfPrimary(policy, state, cluster, server, decision, now) : decision;
         }
 
         var backlog = state.Backlog.IsEmpty ? TimeSpan.Zero : now - state.Backlog[0].At;
@@ -77,11 +78,13 @@ public static class ReadinessRules
         }
 
         var problem = decision.Problem.Length > 0 ? decision.Problem : ReplicaProblem(policy, cluster, server, backlog);
+        var lasting = score > 0 && now - state.ProblemSince >= s_lastingProblem ? problem : "";
         return decision with
         {
-            Problem = string.Join("; ", NonEmpty([problem, server.DiskWarning])),
-            Notes = NonEmpty([.. decision.Notes, obstacle]),
-            Score = score,
+            Problem = string.Join("; ", NonEmpty([problem, DiskRules.Shortage(server)])),
+            Notes = NonEmpty([.. decision.Notes, obstacle, DiskRules.Forecast(state, server)]),
+            WhyUnready = NonEmpty([decision.WhyUnready, DiskRules.Shortage(server), lasting]).FirstOrDefault(""),
+            Score = isChosen ? score : Reduced(score, state, server, now),
             Lag = lag,
             LagBytes = lag is null || !policy.CountsBytes ? null : backlog.TotalSeconds < 1 ? 0
                 : BitOperations.RoundUpToPowerOf2(server.Progress.Received - server.Progress.Applied),
@@ -131,6 +134,45 @@ public static class ReadinessRules
 
         var count = record.SyncStandbys.Count(node => node != cluster.Self && cluster.ScoreOf(node) > 0);
         return count > (policy.IsVolatile ? 0 : record.Needed) && count + record.Needed > record.SyncStandbys.Count;
+    }
+
+    /// <summary>Returns the score of a candidate whose promotion has just failed.</summary>
+    public static int? AfterFailure(int? score) =>
+        score is > PromotionScoreRules.HighestReduced and < PromotionScoreRules.Chosen
+            ? score / PromotionScoreRules.FailureDivisor : score;
+
+    /// <summary>True if the last primary could be promoted again at once, so that clients need not wait for a candidate
+    /// that is still applying its log.</summary>
+    public static bool IsLastPrimaryReady(ClusterView cluster) => cluster is { Record: { } record, Accepted: null }
+        && !cluster.IsLastPrimary && cluster.ScoreOf(record.Primary) > PromotionScoreRules.SyncStandby;
+
+    /// <summary>True if a planned demotion would now leave commits that only this node has, although a replica runs
+    /// that may soon have them.</summary>
+    public static bool AwaitsSuccessor(DatabasePolicy policy, ClusterView cluster) =>
+        cluster is { Record.Needed: 0, IsLastPrimary: true, IsPaused: false } && !policy.IsAsynchronous
+        && cluster.Replicas.Any(node => node != cluster.Self);
+
+    private static DatabaseDecision OfPrimary(
+        DatabasePolicy policy, DatabaseState state, ClusterView cluster, ServerView server, DatabaseDecision decision,
+        TimeSpan now)
+    {
+        var leading = DiskRules.AsPrimary(
+            policy, state, cluster, server, decision with { Score = PromotionScoreRules.Primary }, now);
+        return leading with
+        {
+            Notes = NonEmpty([.. leading.Notes, UnchosenRisk(policy, cluster), WhyNoneIsReady(cluster)]),
+        };
+    }
+
+    private static int? Reduced(int? score, DatabaseState state, ServerView server, TimeSpan now)
+    {
+        if (now - state.PromotionFailedAt < s_failureMemory)
+        {
+            return AfterFailure(score);
+        }
+
+        return score > PromotionScoreRules.HighestReduced && DiskRules.Shortage(server).Length > 0
+            ? score / PromotionScoreRules.ShortageDivisor : score;
     }
 
     private static string WhyNoneIsReady(ClusterView cluster)

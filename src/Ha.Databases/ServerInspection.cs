@@ -1,7 +1,7 @@
 namespace Ha.Databases;
 
-/// <summary>The checks of a running server that are the same for all kinds of database: new connections, the addresses
-/// that it listens on, and its differences from the primary.</summary>
+/// <summary>The checks of a running server that are the same for all kinds of database: its disk, new connections,
+/// the addresses that it listens on, and its differences from the primary.</summary>
 internal sealed class ServerInspection(IDatabaseAdapter adapter, Func<Exception, bool> isExpected)
 {
     // The nodes read their settings at different times.
@@ -17,9 +17,12 @@ internal sealed class ServerInspection(IDatabaseAdapter adapter, Func<Exception,
     private readonly PeriodicCheck<string> _unserved =
         new(adapter.Server.Time, TimeSpan.FromSeconds(10), "", isExpected);
 
+    private readonly PeriodicCheck<string> _write = new(adapter.Server.Time, TimeSpan.FromSeconds(2), "", isExpected);
+
     /// <summary>Adds the findings to an adapter's observation.</summary>
     public ServerView AddTo(ServerView observed)
     {
+        observed = WithDisk(observed);
         if (observed.Phase != ServerPhase.Up)
         {
             _connection.Reset();
@@ -35,6 +38,19 @@ internal sealed class ServerInspection(IDatabaseAdapter adapter, Func<Exception,
         }
 
         return WithDifference(observed);
+    }
+
+    private ServerView WithDisk(ServerView observed)
+    {
+        if (observed.Phase == ServerPhase.Down)
+        {
+            _write.Reset();
+            return observed with { Disk = _server.Disk() };
+        }
+
+        var error = _write.Poll(() => Task.FromResult(adapter.DataDirectories
+            .Select(path => DiskSpace.TestWrite(_server.Account, path)).FirstOrDefault(text => text.Length > 0, "")));
+        return observed with { Disk = _server.Disk(), WriteError = error.Length > 0 ? error : observed.WriteError };
     }
 
     private ServerView WithDifference(ServerView observed)

@@ -99,8 +99,17 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>The current obstacle to replication, or the last error of a server that is down or silent.</summary>
     public string Problem { get; init; } = "";
 
+    /// <summary>The free space of the data's fullest disk.</summary>
+    public DiskUse Disk { get; init; } = DiskUse.Unknown;
+
     /// <summary>A warning if the disk is nearly full, otherwise empty.</summary>
-    public string DiskWarning { get; init; } = "";
+    public string DiskWarning => Disk.Warning;
+
+    /// <summary>Why the server cannot write to its disk, as a clause; empty if it can.</summary>
+    public string WriteError { get; init; } = "";
+
+    /// <summary>True if the agent has changed settings since the server last started, and can take them back.</summary>
+    public bool HasUntriedSettings { get; init; }
 
     /// <summary>False if the disk cannot hold both the current data and a new copy.</summary>
     public bool HasRoomForCopy { get; init; } = true;

@@ -81,7 +81,9 @@ internal sealed class SwitchoverSteps(IDatabaseAdapter adapter)
     private async Task<string> Prepare()
     {
         await (_after ?? Task.CompletedTask);
-        await adapter.FlushBuffers();
+
+        // A checkpoint on a full disk would crash the server.
+        await (_server.Disk().IsFull ? Task.CompletedTask : adapter.FlushBuffers());
         return await Run(CommonParameters.Before, _server.Parameters.BeforeHook);
     }
 

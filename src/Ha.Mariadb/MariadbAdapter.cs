@@ -11,7 +11,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         "the running server was not started by the cluster, so the cluster restarts it (except in maintenance mode). If systemd started it, disable the units with 'systemctl disable "
         + "--now mariadb.socket mariadb' (for MySQL, 'systemctl disable --now mysql')";
 
+    // After a failed write to its binlog, the server sleeps for a minute, even if there is space again at once.
+    private const string AwaitsSpaceSql =
+        "select id from information_schema.processlist where state = 'Waiting for someone to free space' limit 1";
+
     private static readonly TimeSpan s_clientGracePeriod = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan s_spaceInterval = TimeSpan.FromSeconds(2);
 
     private readonly MariadbServer _server;
     private readonly MariadbFollower _follower;
@@ -24,6 +29,9 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     private readonly DatabaseList _databases;
     private readonly RelayLogRecovery _relayLog;
     private readonly FilterMark _filter;
+    private readonly AgentAccounts _accounts;
+    private readonly TableDigests _tables;
+    private readonly PeriodicCheck<bool> _awaitsSpace;
 
     // The serial of the record under which writes without a binlog were found.
     private long? _unloggedAt;
@@ -35,7 +43,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         (_drifts, _events, _cloning) =
             (new MariadbDrifts(server), new ScheduledEvents(server), new MariadbCloning(server));
         (_databases, _relayLog) = (new DatabaseList(server), new RelayLogRecovery(server));
-        _filter = new FilterMark(server);
+        (_filter, _accounts, _tables) = (new FilterMark(server), new AgentAccounts(server), new TableDigests(server));
+        _awaitsSpace = new(server.Time, s_spaceInterval, false, MariadbServer.IsExpected);
     }
 
     public MariadbServer Mariadb => _server;
@@ -136,6 +145,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         _primaryLoop.Reset(isPromoted);
         _events.Reset(isPromoted);
         _drifts.Reset();
+        _tables.Reset();
+        _awaitsSpace.Reset();
         if (isPromoted)
         {
             _filter.Clear();
@@ -171,7 +182,6 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             CanStart = kind != DataKind.None,
             IsUnmarked = kind == DataKind.Unmarked,
             NeedsFirstCopy = kind is DataKind.None or DataKind.Fresh && _server.Facts.Record is not null,
-            DiskWarning = _server.DiskWarning(),
         };
         if (!isRunning && !_server.External.MayBeginNewHistory
             && await _server.External.FindMismatch(cancel) is { Length: > 0 } mismatch)
@@ -218,8 +228,13 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
         var errant = isReplica ? await _follower.Errant.Check(status, cancel) : null;
         var drifts = _drifts.Of(role, status);
-        return view with
+        var difference = isReplica ? _tables.Difference(_follower.IsReplicating(status)) : "";
+        var awaitsSpace = !isReplica && _awaitsSpace.Poll(
+            async () => await _server.QueryColumn(AwaitsSpaceSql, CancellationToken.None) is [_]);
+        var running = view with
         {
+            WhyUnready = difference,
+            WriteError = awaitsSpace ? "it found its disk full, and tries again only once a minute" : "",
             IsWritable = isReplica ? !status.IsSealed : !status.IsReadOnly || status.Source is null,
             Position = view.Identity == 0 ? default : _server.PositionAt(status.Number),
             MissingData = isReplica ? MissingData : "",
@@ -234,10 +249,14 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             Progress = status.Source is null ? default : (status.Number, status.AppliedNumber),
             Divergence = errant ?? _follower.Divergence,
             Problem = isReplica ? _follower.Error : "",
-            Drifts = [.. drifts, .. _follower.Errant.Drifts, .. isReplica ? [] : _events.Drifts],
+            Drifts =
+            [
+                .. drifts, .. _accounts.Drifts(status), .. _follower.Errant.Drifts, .. isReplica ? [] : _events.Drifts,
+            ],
             RestartReason = _drifts.RestartReason,
             Settings = _drifts.Digests,
         };
+        return running.WithWarnings(difference);
     }
 
     /// <inheritdoc/>
@@ -245,9 +264,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         DiskSpace.HasRoomForCopy(_server.Account, _server.Settings.Data, MariadbDataDirectory.IsCopied);
 
     /// <inheritdoc/>
-    public Task<string> Restore(SettingDrift drift, CancellationToken cancel) =>
-        drift.Name == ErrantTransactions.DriftName ? _follower.DropHarmlessTransactions(cancel)
-            : _drifts.Restore(drift, cancel);
+    public Task<string> Restore(SettingDrift drift, CancellationToken cancel) => drift.Name switch
+    {
+        ErrantTransactions.DriftName => _follower.DropHarmlessTransactions(cancel),
+        AgentAccounts.Replication or AgentAccounts.Local => _accounts.Restore(drift, cancel),
+        _ => _drifts.Restore(drift, cancel),
+    };
 
     /// <inheritdoc/>
     public Task<string> Launch(CancellationToken cancel) => _follower.Launch(cancel);
@@ -273,7 +295,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         return Task.WhenAll(
             _server.External.Finish(cancel),
             role != ServerRole.Primary ? _follower.Watch(status, cancel)
-            : status is { IsOurs: true } ? _databases.Record(_drifts.HasBinlogFilter, cancel) : Task.CompletedTask);
+            : status is { IsOurs: true } ? RecordContents(cancel) : Task.CompletedTask);
     }
 
     /// <inheritdoc/>
@@ -292,6 +314,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         {
             _filter.Clear();
             _follower.Reset();
+            _tables.Reset();
         }
 
         return result;
@@ -302,7 +325,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     {
         await _events.Lead(cancel);
         var warnings = _server.LastStatus is { } status ? await _primaryLoop.Reconcile(status, cancel) : "";
-        await _databases.Record(_drifts.HasBinlogFilter, cancel);
+        await RecordContents(cancel);
         return warnings;
     }
 
@@ -352,6 +375,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
     /// <inheritdoc/>
     public Task<StopOutcome> Stop(TimeSpan limit) => EndRole(() => _demotion.Stop(limit, _follower.Errant.IsDiverged));
+
+    private async Task RecordContents(CancellationToken cancel)
+    {
+        await _databases.Record(_drifts.HasBinlogFilter, cancel);
+        await _tables.Record(_drifts.HasBinlogFilter, cancel);
+    }
 
     // The files of a server that has exited by itself may be gone for another reason than DROP DATABASE.
     private async Task<StopOutcome> EndRole(Func<Task<StopOutcome>> end)

@@ -24,9 +24,8 @@ internal static class MariadbConnectionCheck
         {
             return s_full;
         }
-        catch (MySqlException e) when (e.SqlState == "28000" || e.Number is 3118 or 4151)
+        catch (MySqlException e) when (IsRefusedLogin(e))
         {
-            // The numbers are ER_ACCOUNT_HAS_BEEN_LOCKED of MySQL and of MariaDB.
             return new(ConnectionOutcome.NoLogin, e.Message);
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))
@@ -35,6 +34,12 @@ internal static class MariadbConnectionCheck
                 await GreetsOverTcp(server) ? ConnectionOutcome.NoSocket : ConnectionOutcome.NoAnswer, e.Message);
         }
     }
+
+    /// <summary>True if a server has answered a login with an error that is about the account or its host.</summary>
+    /// <remarks>The numbers are: a blocked and an unknown host, a limit of the user, an expired password (2), and a
+    /// locked account in MySQL and in MariaDB.</remarks>
+    public static bool IsRefusedLogin(MySqlException e) =>
+        e.SqlState == "28000" || e.Number is 1045 or 1698 or 1129 or 1130 or 1226 or 1820 or 1862 or 3118 or 4151;
 
     private static async Task<bool> GreetsOverTcp(MariadbServer server)
     {

@@ -111,6 +111,17 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
         _marker = (marker, true);
     }
 
+    /// <summary>Prepares <see cref="CompleteMarker"/>, which then cannot fail for lack of space.</summary>
+    public void Stage(MariadbMarker marker) =>
+        account.Impersonate(() => DurableFile.Stage(PathOf(MarkerFile), marker.Text + "\n"));
+
+    /// <summary>Puts the marker that was given to <see cref="Stage"/> into effect.</summary>
+    public void CompleteMarker(MariadbMarker marker)
+    {
+        account.Impersonate(() => DurableFile.Complete(PathOf(MarkerFile)));
+        _marker = (marker, true);
+    }
+
     /// <summary>Writes the lineage file and flushes it to disk.</summary>
     public void Write(GtidSet lineage)
     {

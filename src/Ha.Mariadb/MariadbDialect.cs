@@ -48,6 +48,10 @@ internal sealed class MariadbDialect : ServerDialect
 
     public override string WaitFunction => "master_gtid_wait";
 
+    protected override string ReplicationRights => "replication slave";
+
+    protected override string SocketPlugin => "unix_socket";
+
     public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns) => WithSettings(
         new MariadbStatus(
             this, IsOn(columns["closed"]), IsOn(columns["closed"]), columns["logged"], columns["applied"], IsOn(columns["acknowledging"]),
@@ -76,7 +80,7 @@ internal sealed class MariadbDialect : ServerDialect
     public override bool RunsEvents(IReadOnlyList<string> configured) => SchedulerOption(configured) ?? false;
 
     public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
-        $"set session server_id = {primaryId}; {CreateUserWithGrantsSql(settings, "replication slave")}";
+        $"set session server_id = {primaryId}; {CreateUserWithGrantsSql(settings)}";
 
     public override string InitCopySql(string position) =>
         $"reset master; set global gtid_binlog_state = {Quoted(position)}; set global gtid_slave_pos = {Quoted(position)}";
@@ -102,8 +106,13 @@ internal sealed class MariadbDialect : ServerDialect
         // Since 11.4, binary logs expire by default only while a replica is connected, and a replica has none.
         "--loose-slave-connections-needed-for-purge=0",
         $"--init-rpl-role={(keepsBinlog ? "MASTER" : "SLAVE")}",
-        .. ValueOf(configured, "log-bin") is null ? [$"--log-bin={DefaultBinlog}"] : Array.Empty<string>(),
+        .. ValueOf(configured, "log-bin") is null ? OwnBinlog(configured) : [],
     ];
+
+    // MariaDB never removes a binlog by default. Debian's configuration keeps ten days too.
+    private string[] OwnBinlog(IReadOnlyList<string> configured) =>
+        (ValueOf(configured, "expire-logs-days") ?? ValueOf(configured, "binlog-expire-logs-seconds")) is null
+            ? [$"--log-bin={DefaultBinlog}", "--expire-logs-days=10"] : [$"--log-bin={DefaultBinlog}"];
 
     public override string CheckVersion(Version version, MariadbSettings settings) =>
         System.Text.Encoding.UTF8.GetByteCount(settings.ReplicationPassword ?? "") > MaxPasswordBytes

@@ -30,6 +30,8 @@ internal sealed class MariadbDrifts(MariadbServer server)
     private readonly PeriodicCheck<IReadOnlyList<string>?> _options =
         new(server.Time, s_slowInterval, null, MariadbServer.IsExpected);
 
+    private readonly StartedConfiguration _started = new(server, server.Settings.Data);
+
     private (int Process, IReadOnlyList<string> Options)? _startedWith;
     private string? _otherDomains;
     private string? _password;
@@ -148,7 +150,9 @@ internal sealed class MariadbDrifts(MariadbServer server)
         }
 
         _startedWith ??= (server.Process.Id, programs.StartedWith ?? options);
-        RestartReason = options.SequenceEqual(_startedWith.Value.Options) ? "" : "the database server's configuration files were changed after the server started";
+        string[] binary = [programs.ServerPath ?? ""];
+        RestartReason = !_started.HasChanged(_startedWith.Value.Options.Concat(binary), options.Concat(binary)) ? ""
+            : "the database server's configuration files, or the parameter binary, were changed after the server started";
         return MariadbInspection.BinlogFilter(_startedWith.Value.Options);
     }
 

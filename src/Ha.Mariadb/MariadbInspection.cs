@@ -303,7 +303,7 @@ public static class MariadbInspection
         }
         catch (Exception e) when (MariadbServer.IsExpected(e))
         {
-            return e is MySqlException { ErrorCode: MySqlErrorCode.AccessDenied or MySqlErrorCode.HostNotPrivileged }
+            return e is MySqlException refusal && MariadbConnectionCheck.IsRefusedLogin(refusal)
                 ? SafeText.Of(e.Message) : "";
         }
     }

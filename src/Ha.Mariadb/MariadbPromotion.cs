@@ -42,6 +42,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
     /// <summary>Ends replication and enables semi-sync. Returns an error message, or empty on success.</summary>
     public async Task<string> RequireStandbys(SyncRecord record, CancellationToken cancel)
     {
+        server.DataDirectory.Stage(MarkerOf(record));
         var publishing = server.LastStatus is { } status
             ? server.Lineage.PublishLineage(record, status, cancel) : Task.FromResult("");
         server.GuardedAt = null;
@@ -61,7 +62,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
     /// <summary>Allows writes. Returns an error message, or empty on success.</summary>
     public Task<string> EnableWrites(SyncRecord record, CancellationToken cancel)
     {
-        server.DataDirectory.Write(new MariadbMarker(record.SystemId, record.Reached.Timeline, MariadbMarker.Clean, ""));
+        server.DataDirectory.CompleteMarker(MarkerOf(record));
         return server.Control(_ => "set global read_only = 0", cancel);
     }
 
@@ -127,6 +128,9 @@ internal sealed class MariadbPromotion(MariadbServer server)
 
         return $"{after.Node} has newer data (up to GTID sequence number {after.Position.Lsn}), but did not send it to this node within {s_fetchTimeout.TotalSeconds:0} s";
     }
+
+    private static MariadbMarker MarkerOf(SyncRecord record) =>
+        new(record.SystemId, record.Reached.Timeline, MariadbMarker.Clean, "");
 
     // Creates the replication user. This must happen before commits start to wait for a replica, because no replica can
     // connect without it.

@@ -16,8 +16,8 @@ public sealed record MariadbSettings
         Parameters =
         [
             new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "binary", ShortDescription = "The path of mariadbd or mysqld. Defaults to the path in the distribution's package" },
-            new AgentParameter { Name = "config", ShortDescription = "The path of a configuration file that the server reads instead of its default configuration files" },
+            new AgentParameter { Name = "binary", IsReloadable = true, ShortDescription = "The path of mariadbd or mysqld. Defaults to the path in the distribution's package" },
+            new AgentParameter { Name = "config", IsReloadable = true, ShortDescription = "The path of a configuration file that the server reads instead of its default configuration files" },
             new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The system account that runs the server. The resource agent logs in as the database user of the same name" },
             new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "The server's Unix socket" },
@@ -25,7 +25,7 @@ public sealed record MariadbSettings
             new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password with which replicas log in to the primary" },
             new AgentParameter
             {
-                Name = "copy_port", Type = "integer", Default = "4444",
+                Name = "copy_port", IsReloadable = true, Type = "integer", Default = "4444",
                 ShortDescription = "The TCP port on which a node receives the primary's data when its replica is created or rebuilt",
             },
             new AgentParameter

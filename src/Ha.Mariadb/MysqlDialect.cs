@@ -56,6 +56,10 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override string WaitFunction => "wait_for_executed_gtid_set";
 
+    protected override string ReplicationRights => "replication slave, backup_admin";
+
+    protected override string SocketPlugin => "auth_socket";
+
     public override MariadbStatus ParseStatus(IReadOnlyDictionary<string, string> columns)
     {
         GtidSet Set(string name) => GtidSet.Parse(columns.GetValueOrDefault(name, ""))
@@ -84,7 +88,7 @@ internal sealed class MysqlDialect : ServerDialect
         + "source_auto_position = 1, source_ssl = 1, source_connect_retry = 1, source_retry_count = 86400, source_heartbeat_period = 2";
 
     public override string CreateUserSql(MariadbSettings settings, uint primaryId) =>
-        $"set global super_read_only = 0; {CreateUserWithGrantsSql(settings, "replication slave, backup_admin")}; {ReadOnlySql}";
+        $"set global super_read_only = 0; {CreateUserWithGrantsSql(settings)}; {ReadOnlySql}";
 
     // A MySQL clone already includes its GTID set, so no position needs to be set.
     public override string InitCopySql(string position) => ReadOnlySql;

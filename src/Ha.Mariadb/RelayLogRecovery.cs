@@ -6,7 +6,7 @@ namespace Ha.Mariadb;
 
 /// <summary>Applies the transactions that a MariaDB replica had received but not applied when it exited. The server
 /// deletes its relay log when it next connects with GTIDs, and without a primary it cannot fetch them again.</summary>
-/// <remarks>The relay log is not synced, so the replica still does not count as complete afterward.</remarks>
+/// <remarks>The replica counts as complete afterward only with a <see cref="SyncedRelayLog"/>.</remarks>
 internal sealed class RelayLogRecovery(MariadbServer server)
 {
     // Source: MariaDB's documentation, "Binlog Event Header" and "GTID_EVENT".
@@ -16,8 +16,19 @@ internal sealed class RelayLogRecovery(MariadbServer server)
     private const byte EncryptionEvent = 164;
     private const int MinThreads = 4;
 
+    // ER_SLAVE_RELAY_LOG_READ_FAILURE, which the half-written last event of a power failure causes.
+    private const int ReadFailure = 1594;
+
+    private readonly SyncedRelayLog _synced = new(server);
     private int _process;
-    private Task<(string File, long Offset)?>? _search;
+    private Task<Found>? _search;
+
+    // The highest transaction of domain 0 that the relay log of the earlier run has begun; null if that is unknown.
+    private ulong? _highest;
+
+    /// <param name="Next">Where the next transaction to apply is; null if there is none.</param>
+    /// <param name="Highest">See <see cref="_highest"/>.</param>
+    private sealed record Found((string File, long Offset)? Next, ulong? Highest);
 
     // The number of applier threads to restore; null unless the relay log is being applied.
     private int? _threads;
@@ -29,27 +40,9 @@ internal sealed class RelayLogRecovery(MariadbServer server)
     /// position, or null if there is none or the file is encrypted.</summary>
     public static long? OffsetOfNext(Stream log, string applied)
     {
-        Span<byte> bytes = stackalloc byte[HeaderBytes + sizeof(ulong) + sizeof(uint)];
-        var (reached, end) = (GtidText.Parts(applied), log.Length);
-        for (long at = MagicBytes, length; at + bytes.Length <= end; at += length)
-        {
-            log.Position = at;
-            log.ReadExactly(bytes);
-            length = BinaryPrimitives.ReadUInt32LittleEndian(bytes[9..]);
-            if (length < HeaderBytes || bytes[4] == EncryptionEvent)
-            {
-                break;
-            }
-
-            var domain = BinaryPrimitives.ReadUInt32LittleEndian(bytes[(HeaderBytes + sizeof(ulong))..]);
-            if (bytes[4] == GtidEvent && BinaryPrimitives.ReadUInt64LittleEndian(bytes[HeaderBytes..])
-                == reached.Find(part => part.Domain == domain).Number + 1)
-            {
-                return at;
-            }
-        }
-
-        return null;
+        var reached = GtidText.Parts(applied);
+        return Transactions(log).Where(one => one.Number == reached.Find(part => part.Domain == one.Domain).Number + 1)
+            .Select(one => (long?)one.Offset).FirstOrDefault();
     }
 
     /// <summary>Does the next step, at most one recovery for each run of the server.</summary>
@@ -58,7 +51,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
     {
         if (_process != server.Process.Id)
         {
-            (_process, _search, _threads) = (server.Process.Id, null, null);
+            (_process, _search, _threads, _highest) = (server.Process.Id, null, null, null);
             if (IsWanted && !server.IsComplete
                 && status is { Sets: null, IsOurs: true, Source: { Receiving: "No", Received: "", Delay.Ticks: 0 } })
             {
@@ -71,16 +64,16 @@ internal sealed class RelayLogRecovery(MariadbServer server)
 
         if (!IsActive)
         {
+            _synced.Track(status);
             return false;
         }
 
         if (_search is { IsCompleted: true } search)
         {
             _search = null;
-            if (await search is var (file, offset) && IsWanted)
-            {
-                await Begin(file, offset, cancel);
-            }
+            (var next, _highest) = await search;
+            await (next is var (file, offset) && IsWanted ? Begin(file, offset, cancel)
+                : MarkIfComplete(status.AppliedNumber, hasReadAll: false));
         }
         else if (_threads is { } threads && (!IsWanted || status.Source is not { Applying: "Yes", HasReadAll: false }))
         {
@@ -96,19 +89,55 @@ internal sealed class RelayLogRecovery(MariadbServer server)
         && record.Primary != server.Facts.Cluster.Self && server.DataDirectory.Marker is { } marker
         && (marker.Identity, marker.Era) == (record.SystemId, record.Reached.Timeline);
 
-    private (string File, long Offset)? Search(string applied)
+    private static IEnumerable<(long Offset, uint Domain, ulong Number)> Transactions(Stream log)
     {
-        foreach (var path in Directory.GetFiles(server.Settings.Data, $"{MariadbPrograms.RelayLog}.*")
-            .Where(path => char.IsAsciiDigit(path[^1])).Order(StringComparer.Ordinal))
+        var (bytes, end) = (new byte[HeaderBytes + sizeof(ulong) + sizeof(uint)], log.Length);
+        for (long at = MagicBytes, length; at + bytes.Length <= end; at += length)
         {
-            using var log = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            if (OffsetOfNext(log, applied) is { } offset)
+            log.Position = at;
+            log.ReadExactly(bytes);
+            length = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(9));
+            if (length < HeaderBytes || bytes[4] == EncryptionEvent)
             {
-                return (Path.GetFileName(path), offset);
+                break;
+            }
+
+            if (bytes[4] == GtidEvent)
+            {
+                yield return (
+                    at, BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(HeaderBytes + sizeof(ulong))),
+                    BinaryPrimitives.ReadUInt64LittleEndian(bytes.AsSpan(HeaderBytes)));
             }
         }
+    }
 
-        return null;
+    private Found Search(string applied)
+    {
+        var paths = Directory.GetFiles(server.Settings.Data, $"{MariadbPrograms.RelayLog}.*")
+            .Where(path => char.IsAsciiDigit(path[^1])).Order(StringComparer.Ordinal).ToList();
+
+        // Each start adds a file, so a single one means that the earlier run's files are gone.
+        var found = new Found(null, paths.Count > 1 ? 0 : null);
+        foreach (var path in paths)
+        {
+            using var log = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            var last = Transactions(log).Where(one => one.Domain == 0).Select(one => one.Number).DefaultIfEmpty().Max();
+            found = new Found(
+                found.Next ?? (OffsetOfNext(log, applied) is { } offset ? (Path.GetFileName(path), offset) : null),
+                last > found.Highest ? last : found.Highest);
+        }
+
+        return found;
+    }
+
+    // The last transaction may have been received only in part. It was then never acknowledged.
+    private async Task MarkIfComplete(ulong applied, bool hasReadAll)
+    {
+        if (IsWanted && applied + (hasReadAll ? 1UL : 0UL) >= _highest && await _synced.HasSurvived())
+        {
+            server.DataDirectory.Write(server.DataDirectory.Marker! with { Run = server.RunId });
+            server.Log("the replica has every transaction that it acknowledged before it restarted, because sync_relay_log is 1");
+        }
     }
 
     private async Task<int> CountThreads(CancellationToken cancel) =>
@@ -125,6 +154,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
                 $"set global slave_parallel_threads = 0; change master to master_use_gtid = no, relay_log_file = {MariadbSession.Quoted(file)}, relay_log_pos = {offset}; ")
                 + server.StartSql(sql, "sql_thread"),
             cancel);
+        _highest = error.Length == 0 ? _highest : null;
         server.Log(error.Length == 0 ? "applying the relay log that the replica received before it restarted" : $"cannot apply the relay log that the replica received before it restarted: {error}");
     }
 
@@ -138,6 +168,11 @@ internal sealed class RelayLogRecovery(MariadbServer server)
             _threads = null;
             server.Log($"applied the relay log up to GTID {status.Applied}"
                 + (status.Source?.ApplyError is { Number: not 0 } failure ? $". The rest of the relay log cannot be applied ({failure.Text})" : ""));
+
+            // The status may predate the last commit.
+            var applied = (await server.QueryStatus(cancel))?.AppliedNumber ?? 0;
+            var hasReadAll = status.Source is { HasReadAll: true } or { ApplyError.Number: ReadFailure };
+            await MarkIfComplete(applied, hasReadAll);
         }
     }
 }

@@ -72,6 +72,12 @@ internal abstract partial class ServerDialect
     /// lost.</summary>
     public abstract IReadOnlyList<(string Name, string Value)> RequiredSettings { get; }
 
+    /// <summary>The privileges of the replication user.</summary>
+    protected abstract string ReplicationRights { get; }
+
+    /// <summary>The plugin that authenticates a user by the peer credentials of a Unix socket.</summary>
+    protected abstract string SocketPlugin { get; }
+
     /// <summary>The columns of <see cref="StatusSql"/> that both dialects have.</summary>
     protected string SettingColumns => "concat(@@global.event_scheduler) scheduler, concat_ws(' ', "
         + string.Join(", ", RequiredSettings.Select(setting => $"@@global.{setting.Name}")) + ") required";
@@ -89,6 +95,18 @@ internal abstract partial class ServerDialect
 
     /// <summary>Returns the statements that create the replication user on a read-only server.</summary>
     public abstract string CreateUserSql(MariadbSettings settings, uint primaryId);
+
+    /// <summary>Returns the statements that create the replication user although the server may still know it from
+    /// before its table of accounts was replaced. A GRANT alone could then create it without a password.</summary>
+    public string ReplaceUserSql(MariadbSettings settings) =>
+        $"drop user if exists {MariadbSession.Quoted(settings.ReplicationUser)}@'%'; {CreateUserWithGrantsSql(settings)}";
+
+    /// <summary>Like <see cref="ReplaceUserSql"/>, for the user that the agent logs in as.</summary>
+    public string ReplaceLocalUserSql(MariadbSettings settings)
+    {
+        var user = $"{MariadbSession.Quoted(settings.User)}@localhost";
+        return $"drop user if exists {user}; create user {user} identified with {SocketPlugin}; grant all on *.* to {user} with grant option";
+    }
 
     /// <summary>Returns the statements that make the binlog of a fresh copy start at the given position.</summary>
     public abstract string InitCopySql(string position);
@@ -161,12 +179,12 @@ internal abstract partial class ServerDialect
     protected static uint ThreadsOf(string? configured) =>
         uint.TryParse(configured, CultureInfo.InvariantCulture, out var own) && own > 4 ? own : 4;
 
-    /// <summary>Returns the statements that create the replication user with the given privileges.</summary>
-    protected static string CreateUserWithGrantsSql(MariadbSettings settings, string rights)
+    /// <summary>Returns the statements that create the replication user.</summary>
+    protected string CreateUserWithGrantsSql(MariadbSettings settings)
     {
         var user = $"{MariadbSession.Quoted(settings.ReplicationUser)}@'%'";
         return $"create user if not exists {user} identified by {MariadbSession.Quoted(settings.ReplicationPassword ?? "")}; "
-            + $"grant {rights} on *.* to {user}";
+            + $"grant {ReplicationRights} on *.* to {user}";
     }
 
     [GeneratedRegex(@"\.? Query: '.*|(?<=entry|value:?) '.*?('(?= for )|$)|(?<=near) '.*?('(?= at line)|$)", RegexOptions.Singleline)]

@@ -54,6 +54,7 @@ internal sealed class ConsumerSlots(PostgresServer server)
             await Expire(session, all, status.Lsn, cancel);
             var slots = all.FindAll(IsConsumers);
             await (status.IsPrimary ? Publish(slots, cancel) : Copy(session, slots, cancel));
+            await (status.IsPrimary ? PublishAbsent(all, cancel) : Task.CompletedTask);
         }
         catch (PostgresException e)
         {
@@ -107,6 +108,13 @@ internal sealed class ConsumerSlots(PostgresServer server)
         await facts.PublishOption(DatabaseNames.Slots, string.Join(' ', texts), cancel);
     }
 
+    private Task<string> PublishAbsent(List<Slot> all, CancellationToken cancel)
+    {
+        var absent = server.Followers.Where(node => all.Exists(slot =>
+            slot is { Process: 0, From: > 0, IsLost: false } && slot.Name == ServerConfiguration.SlotOf(node)));
+        return server.Facts.UpdateOption(DatabaseNames.Absent, _ => string.Join(' ', absent), cancel);
+    }
+
     private async Task Copy(PostgresSession session, List<Slot> own, CancellationToken cancel)
     {
         HoldBackConsumers([]);
@@ -123,7 +131,11 @@ internal sealed class ConsumerSlots(PostgresServer server)
         {
             const string feedback = "hot_standby_feedback";
             var shared = server.Settings.Shared.Values;
-            server.Configure(("sync_replication_slots", "on"), (feedback, shared.GetValueOrDefault(feedback) ?? "on"));
+
+            // Before PostgreSQL 17.6, the postmaster exits if it must synchronize slots at a lower wal_level.
+            var canSync = await session.QueryBool("select current_setting('wal_level') = 'logical'", cancel);
+            server.Configure(
+                ("sync_replication_slots", canSync ? "on" : null), (feedback, shared.GetValueOrDefault(feedback) ?? "on"));
         }
 
         foreach (var change in SlotRules.Changes(primary, own, known).ToList())

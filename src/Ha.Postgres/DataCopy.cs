@@ -20,6 +20,7 @@ internal sealed class DataCopy
         "base", "global", "log", "backup_label", "backup_label.old", "backup_manifest", "tablespace_map", "tablespace_map.old",
         "current_logfiles", "postmaster.pid", "postmaster.opts", "postgresql.conf", "postgresql.auto.conf", "standby.signal",
         "recovery.signal", LastRoleFile.Name, LastCheckpoint.FileName, RequiredPosition.FileName, VersionFile,
+        SettingsWriter.StartedFile,
     ];
 
     private readonly string _data;

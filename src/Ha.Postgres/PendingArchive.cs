@@ -85,7 +85,7 @@ internal sealed class PendingArchive(PostgresServer server)
         }
     }
 
-    private static bool HasRoom(string path) => new DriveInfo(path).AvailableFreeSpace > DiskSpace.MinFreeBytes * 16;
+    private static bool HasRoom(string path) => new DriveInfo(path).AvailableFreeSpace > DiskUse.LowBytes * 16;
 
     private static string StatusOf(string path, string suffix) =>
         Path.Combine(Path.GetDirectoryName(path)!, Status, Path.GetFileName(path) + suffix);

@@ -113,6 +113,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _settings.Reset();
         _logins.Reset();
         _slots.Reset();
+        _configuration.Settings.Reset();
         _hasSavedWal = false;
         _highest.Reset(isPromoted);
     }
@@ -133,18 +134,18 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         return view.WithWarnings([site, server.Archive.Poll(), .. _configuration.Warnings, .. _slots.Warnings]) with
         {
             WhyUnready = view.WhyUnready.Length > 0 ? view.WhyUnready : _slots.WhyUnready,
-            WhyStuck = role == ServerRole.Standby && view.Phase != ServerPhase.Down
-                ? server.Restore.WhyStuck(view.IsReplicating) : "",
+            HasUntriedSettings = view.Phase == ServerPhase.Down && _configuration.Settings.HasUntriedSettings,
+            WhyStuck = role != ServerRole.Standby || view.Phase == ServerPhase.Down ? ""
+                : server.Restore.WhyStuck(view.IsReplicating) is [_, ..] hangs ? hangs : view.WhyStuck,
         };
     }
 
     private async Task<ServerView> ObserveServer(ServerRole role, CancellationToken cancel)
     {
-        var disk = server.DiskWarning();
         if (!server.Process.Find())
         {
             _follower.WatchReplay(ServerPhase.Down);
-            return ObserveFiles() with { DiskWarning = disk };
+            return ObserveFiles();
         }
 
         server.LimitLog(server.DataDirectory.StartLog);
@@ -155,7 +156,6 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             return new ServerView(ServerPhase.Silent)
             {
                 Problem = server.LastError,
-                DiskWarning = disk,
                 Divergence = role == ServerRole.Standby && server.LastStatus is null ? _follower.Divergence : null,
             };
         }
@@ -193,12 +193,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             Progress = status.IsPrimary ? default : ProgressOf(status),
             Divergence = IsFollowing(status) ? null : _follower.Divergence,
             Problem = status.IsStreaming ? "" : _follower.Error,
-            DiskWarning = disk,
             Drifts = DriftsOf(role, status, found.Overrides, isReplicating).ToValueList(),
             Settings = found.Digests,
             WhyUnready = found.FileError,
             Finding = stall.Length > 0 ? new Finding(Finding.WritesBlocked, stall) : null,
             ApplyDelay = found.ApplyDelay,
+            WhyStuck = found.WhyStuck,
             RejectedBy = rejections.Select(one => one.Node).ToValueList(),
             RestartReason = found.Pending.Length > 0 ? $"changed settings: {found.Pending}" : server.Programs.WhyOutdated(server.Process.Id),
         }.WithWarnings([.. rejections.Select(one => one.Problem), stall, found.FileError, .. found.Problems]);
@@ -228,9 +228,12 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             return unsaved;
         }
 
-        await _configuration.WriteSettings(cancel);
+        await _configuration.Settings.BeforeLaunch(cancel);
         return await _follower.Launch(cancel);
     }
+
+    /// <inheritdoc/>
+    public void FallBack(string cause) => _configuration.Settings.FallBack(cause);
 
     /// <inheritdoc/>
     public async Task Follow(CancellationToken cancel)
@@ -331,6 +334,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
         _slots.HoldBackConsumers(_promotion.List.Standbys);
         return _promotion.OrWithoutArchive(() => _promotion.Promote(limit, cancel), Launch, limit, cancel);
     }
+
+    /// <inheritdoc/>
+    public Task<bool> UndoPromotion(DataReport own, TimeSpan limit) => _promotion.Undo(own, limit);
 
     /// <inheritdoc/>
     public Task<long?> CountCommits() => server.CountCommits();

@@ -10,7 +10,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     private const string CollectorFile = "current_logfiles";
     private const string RecoveredFile = "ha-recovered";
 
-    private const string AutoFile = "postgresql.auto.conf";
+    internal const string AutoFile = "postgresql.auto.conf";
     internal const string PasswordFile = "ha.pgpass";
     private const string ReservedTimeline = "# reserved by ha\n";
 
@@ -159,9 +159,8 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
         }
     }
 
-    /// <summary>Returns a warning if the WAL disk or the data disk is nearly full, otherwise empty.</summary>
-    public string DiskWarning() => DiskSpace.Warning(account, PathOf("pg_wal")) is { Length: > 0 } full ? full
-        : DiskSpace.Warning(account, settings.Data);
+    /// <summary>Returns the free space of the WAL disk or the data disk, whichever has less.</summary>
+    public DiskUse Disk() => DiskSpace.Of(account, PathOf("pg_wal"), settings.Data);
 
     /// <summary>Returns the path of the libpq password file that holds the replication password.</summary>
     public static string PasswordFileOf(PostgresSettings settings) =>

@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 
 namespace Ha.Postgres;
@@ -119,11 +120,12 @@ internal sealed class PostgresFollower(PostgresServer server)
         }
 
         Repoint();
-        var followers = server.Followers;
+        var absent = server.Absent;
+        var followers = server.Followers.Union(absent).ToValueList();
         if ((server.HasSlots || !followers.IsEmpty) && await server.Session(cancel) is { } session)
         {
             // The slots left from when this server was a primary or a promotion candidate would retain WAL forever.
-            await session.Execute(PostgresPrimaryLoop.SlotsSql(followers), TimeSpan.FromSeconds(5), cancel);
+            await session.Execute(PostgresPrimaryLoop.SlotsSql(followers, absent), TimeSpan.FromSeconds(5), cancel);
             server.HasSlots = await session.QueryBool(
                 $"select exists (select from pg_replication_slots where {ServerConfiguration.OwnSlots})", cancel);
         }

@@ -17,6 +17,9 @@ internal sealed record PostgresFindings(string Overrides = "", string Pending = 
     public string? Digests { get; init; }
 
     public TimeSpan ApplyDelay { get; init; }
+
+    /// <summary>Why a standby replays nothing until it is restarted; empty if it is not so.</summary>
+    public string WhyStuck { get; init; } = "";
 }
 
 /// <summary>The slower checks of a running server, which run in the background.</summary>
@@ -65,6 +68,11 @@ internal static class PostgresInspection
 
     private const string Uncompared = "recovery_* restore_command listen_addresses hot_standby_feedback synchronous_commit log_* ssl_*_file";
 
+    private const string IsPausedSql = "select case when pg_is_in_recovery() then pg_is_wal_replay_paused() else false end";
+
+    private static readonly string s_limitsSql =
+        $"select concat_ws(' ', {string.Join(", ", StandbyLimits.Names.Select(name => $"current_setting('{name}')"))})";
+
     private static readonly ConnectionResult s_full = new(ConnectionOutcome.Full, "it has reached max_connections");
 
     /// <summary>Examines the server's settings and its archiver.</summary>
@@ -86,6 +94,9 @@ internal static class PostgresInspection
             Digests = SettingDigests.Of(values.Append(("pg_hba.conf", await Text($"{RulesSql}array['{user}']")))),
             ApplyDelay = TimeSpan.FromMilliseconds(await session.QueryNumber(
                 "select (extract(epoch from current_setting('recovery_min_apply_delay')::interval) * 1000)::bigint", CancellationToken.None)),
+            WhyStuck = await session.QueryBool(IsPausedSql, CancellationToken.None)
+                && await server.Programs.ExceedsLimits((await Text(s_limitsSql)).Split(' '))
+                ? "the primary has raised max_connections or a similar limit, which has paused the replay. The standby is restarted with the higher value" : "",
             FileError = await Text(FileErrorSql) is [_, ..] error
                 ? $"the PostgreSQL configuration has an error ({SafeText.Of(error)}), so a promotion or a restart would fail. Correct the file"
                 : await If("select exists (select from pg_hba_file_rules where error is not null)", "pg_hba.conf has an error, so a restart would fail. The view pg_hba_file_rules shows the line"),

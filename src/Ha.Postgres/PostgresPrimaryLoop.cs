@@ -91,15 +91,17 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
     /// <summary>Returns SQL that ensures a replication slot for each given node. It first drops inactive slots that
     /// belong to no node, or that are invalidated ("lost") and so will never retain WAL again. The SQL also works on a
     /// standby, where a new slot retains no WAL until it is used.</summary>
-    /// <param name="former">The last primary. Its slot retains WAL at once, because it needs all WAL since the
-    /// promotion when it returns. Other nodes may never run a server.</param>
-    public static string SlotsSql(ValueList<string> nodes, string? former = null)
+    /// <param name="absent">The nodes whose slots retain WAL at once, because they need it when they return. Other
+    /// nodes may never run a server.</param>
+    public static string SlotsSql(ValueList<string> nodes, params IEnumerable<string> absent)
     {
-        var names = string.Join(',', nodes.Select(node => $"'{ServerConfiguration.SlotOf(node)}'"));
+        static string ListOf(IEnumerable<string> owners) =>
+            string.Join(',', owners.Select(node => $"'{ServerConfiguration.SlotOf(node)}'"));
+        var names = ListOf(nodes);
         var text = $"select pg_drop_replication_slot(slot_name) from pg_replication_slots where {ServerConfiguration.OwnSlots} "
             + $"and not active and (slot_name not in ({(names.Length > 0 ? names : "''")}) or wal_status = 'lost');";
         return text + (names.Length == 0 ? "" : " select pg_create_physical_replication_slot(name, "
-            + $"{(former is null ? "false" : $"name = '{ServerConfiguration.SlotOf(former)}'")}) from unnest(array["
+            + $"name = any(array[{ListOf(absent)}]::text[])) from unnest(array["
             + $"{names}]) as name where not exists (select from pg_replication_slots where slot_name = name)");
     }
 

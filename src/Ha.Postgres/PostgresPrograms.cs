@@ -137,6 +137,18 @@ internal sealed class PostgresPrograms(
         return end.ExitCode == 0 ? "" : SafeText.Of($"PostgreSQL reports: {line.Split(":  ", 2)[^1].Split(" in file ")[0]}");
     }
 
+    /// <summary>Returns why a server in the given directory fails before it allocates shared memory, or empty. See
+    /// <see cref="PostgresVersions.CanTryStart"/>.</summary>
+    public async Task<string> TryStart(string directory, CancellationToken cancel)
+    {
+        var end = await account.Run(
+            Path.Combine(dataDirectory.BinDirectory, "postgres"),
+            ["-C", "shared_memory_size", "-D", directory, .. Config, "-c", $"data_directory={directory}"],
+            dataDirectory.Environment(), s_startTimeout, cancel);
+        var error = StartErrors.In(end.Errors.Split('\n')).Replace(directory, settings.Data, StringComparison.Ordinal);
+        return end is { ExitCode: 0 } or { TimedOut: true } ? "" : SafeText.Of($"the server would not start: {error}");
+    }
+
     /// <summary>Returns the directory that $libdir stands for, or empty if pg_config is not installed.</summary>
     public async Task<string> LibraryDirectory(CancellationToken cancel)
     {
@@ -312,10 +324,18 @@ internal sealed class PostgresPrograms(
             _limits = (version, await Task.WhenAll(StandbyLimits.Names.Select(name => Setting(name, cancel))));
         }
 
+        return await LimitsAbove(_limits!.Value.Values, cancel);
+    }
+
+    /// <summary>True if the primary has had a higher value for one of the <see cref="StandbyLimits"/>.</summary>
+    public async Task<bool> ExceedsLimits(string[] values) => (await LimitsAbove(values, CancellationToken.None)).Any();
+
+    private async Task<IEnumerable<string>> LimitsAbove(string[] values, CancellationToken cancel)
+    {
         var control = await account.Run(
             Path.Combine(dataDirectory.BinDirectory, "pg_controldata"), [settings.Data],
             new Dictionary<string, string>(StringComparer.Ordinal) { ["LC_ALL"] = "C" }, s_startTimeout, cancel);
-        return StandbyLimits.Arguments(control.Output, _limits!.Value.Values);
+        return StandbyLimits.Arguments(control.Output, values);
     }
 
     /// <summary>Reads a setting from the configuration files, without a server. Returns empty on failure.</summary>

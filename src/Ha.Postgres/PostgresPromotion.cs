@@ -215,7 +215,8 @@ internal sealed class PostgresPromotion(PostgresServer server)
     {
         var cluster = server.Facts.Cluster;
         var text = PostgresPrimaryLoop.SlotsSql(
-            cluster.Nodes.Where(node => node != cluster.Self).ToValueList(), server.Facts.Record?.Primary);
+            cluster.Nodes.Where(node => node != cluster.Self).ToValueList(),
+            server.Facts.Record is { } record ? [record.Primary] : []);
         try
         {
             if (await server.Session(cancel) is { } session)
@@ -259,6 +260,22 @@ internal sealed class PostgresPromotion(PostgresServer server)
         {
             return SafeText.Of($"ha lost its connection to the local PostgreSQL server before the promotion: {e.Message}");
         }
+    }
+
+    /// <summary>Stops a server that may still act on a request to promote. Returns true if it never left recovery.
+    /// PostgreSQL creates the new timeline and removes <c>standby.signal</c> before it accepts a write.</summary>
+    public async Task<bool> Undo(DataReport own, TimeSpan limit)
+    {
+        var files = server.DataDirectory;
+        bool IsUnchanged() => files.State() == DataState.Standby && files.Control().Control?.State == DataState.Standby
+            && files.LatestTimeline() == own.Position.Timeline && !files.KnowsTimelineAfter(own.Position.Timeline);
+        if (!IsUnchanged() || await server.Terminate(limit) == StopOutcome.Stuck || !IsUnchanged())
+        {
+            return false;
+        }
+
+        server.LastRole.RecordStandby();
+        return true;
     }
 
     /// <summary>Ends recovery. Returns an error message, or empty on success.</summary>

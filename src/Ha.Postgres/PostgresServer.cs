@@ -47,6 +47,13 @@ internal sealed class PostgresServer : DatabaseServer
     public ValueList<string> Followers => Facts.Cluster.Nodes
         .Where(node => node != Facts.Cluster.Self && SourceOf(node) == Facts.Cluster.Self).ToValueList();
 
+    /// <summary>The other nodes for which the latest primary retains WAL. A standby does so too, in case it is promoted
+    /// before they return.</summary>
+    public ValueList<string> Absent => Facts.Option(DatabaseNames.Absent).Split(' ')
+        .Where(node => node != Facts.Cluster.Self && Facts.Cluster.Nodes.Contains(node) && !Site.IsFollowing
+            && node != Facts.Record?.Primary && Facts.Published(node, DatabaseNames.Lag) is null)
+        .ToValueList();
+
     /// <summary>The slot that this standby uses on its source. Two sites may have the same node names.</summary>
     public string OwnSlot => ServerConfiguration.SlotOf(Facts.Cluster.Self) is var slot && Site.IsFollowing
         && Source == Facts.Record?.Primary
@@ -86,7 +93,7 @@ internal sealed class PostgresServer : DatabaseServer
         Facts.Cluster.Nodes.Where(node => !Facts.IsMarked(node, DatabaseNames.NoSync)).ToValueList();
 
     /// <inheritdoc/>
-    public override string DiskWarning() => DataDirectory.DiskWarning();
+    public override DiskUse Disk() => DataDirectory.Disk();
 
     /// <summary>Switches to new settings, which must have the same data directory and account.</summary>
     [MemberNotNull(nameof(Settings), nameof(DataDirectory), nameof(Programs), nameof(LastRole))]

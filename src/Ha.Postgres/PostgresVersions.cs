@@ -16,6 +16,8 @@ public static class PostgresVersions
     // The first version whose pg_rewind accepts a configuration file outside the data directory.
     private const int RewindsWithConfig = 15;
 
+    private const int HasSharedMemorySize = 15;
+
     // The last version that keeps statistics in files, in a directory that must already exist.
     private const int LastWithStatsDirectory = 14;
 
@@ -38,6 +40,10 @@ public static class PostgresVersions
 
     /// <summary>True if this version's pg_rewind supports <c>--config-file</c>.</summary>
     public static bool CanRewindWithConfig(int major) => major >= RewindsWithConfig;
+
+    /// <summary>True if <c>postgres -C</c> can go through the start as far as the libraries and TLS files. It does so
+    /// for the setting <c>shared_memory_size</c>.</summary>
+    public static bool CanTryStart(int major) => major >= HasSharedMemorySize;
 
     /// <summary>Returns the connection options that disable the timeouts which were added after
     /// <see cref="Oldest"/>. A server rejects an option that its version lacks.</summary>

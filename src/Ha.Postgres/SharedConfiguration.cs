@@ -60,6 +60,14 @@ public static class SharedConfiguration
         (Listed, values.IsEmpty ? null : string.Join(' ', values.Keys)),
     ];
 
+    /// <summary>Returns the shared settings that postgresql.auto.conf has.</summary>
+    public static ValueMap<string> In(string file) => ValueMap<string>.Of(
+        ServerConfiguration.ValueOf(file, Listed).Split(' ', StringSplitOptions.RemoveEmptyEntries).Distinct()
+            .Select(name => new KeyValuePair<string, string>(name, ServerConfiguration.ValueOf(file, name))));
+
+    /// <summary>Returns the contents of a postgresql.auto.conf that has only the shared settings.</summary>
+    public static string TextOf(ValueMap<string> values) => ServerConfiguration.WithSettings("", Changes("", values));
+
     /// <summary>Returns pg_hba.conf with the shared rules at its end, or where they were before.</summary>
     public static string WithRules(string file, string rules)
     {

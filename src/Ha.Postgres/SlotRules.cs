@@ -115,7 +115,7 @@ public static class SlotRules
         }
 
         var retained = slot.From == 0 ? 0 : (long)end - (long)slot.From;
-        return retained > Math.Max(freeBytes, DiskSpace.MinFreeBytes * 2) ? "it retains more WAL than the disk has free space" : "";
+        return retained > Math.Max(freeBytes, DiskUse.LowBytes * 2) ? "it retains more WAL than the disk has free space" : "";
     }
 
     // A former primary's own failover slot blocks the synchronization of the new primary's.

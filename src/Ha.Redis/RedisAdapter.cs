@@ -43,13 +43,16 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         server.Time, s_configInterval, "", RedisServer.IsExpected);
 
     private readonly PeriodicCheck<string?> _digests = new(server.Time, s_hostInterval, null, RedisServer.IsExpected);
-    private readonly StallTimer _aofError = new(server.Time);
+    private readonly StartedConfiguration _started = new(server, server.Settings.Data);
 
     private WalPosition _saved;
     private (WalPosition Older, WalPosition Newer) _sampled;
 
     // True from a launch until the server has loaded its data.
     private bool _isLoading;
+
+    // The length of the server's log at that launch.
+    private long _logStart;
 
     public RedisServer Redis => server;
 
@@ -127,31 +130,26 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         _primarySave.Reset();
         if (!server.Process.IsAlive())
         {
+            // The administrator may have repaired the files.
             server.Files.Forget();
+            _isLoading = false;
         }
     }
 
     /// <inheritdoc/>
     public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
     {
-        var (files, disk) = (server.Files, server.DiskWarning());
+        var files = server.Files;
         if (!server.Process.Find())
         {
-            return new ServerView(ServerPhase.Down)
-            {
-                Problem = $"see the Redis log (the 'logfile' setting in {server.Settings.ConfigFile})",
-                DiskWarning = disk,
-                Position = files.Marker?.PositionAt(0),
-                Divergence = _isLoading && _follower.HasPrimary && files.DataFiles(server.Config).Count > 0
-                    ? new Divergence("the server exited while it loaded its data") : null,
-            };
+            return ObserveFiles();
         }
 
         if (await server.QueryStatus(cancel) is not { IsLoading: false } status)
         {
             await EndScriptWhenDue(cancel);
             var problem = server.LastStatus is { IsLoading: true } ? "the server is loading its data" : server.LastError;
-            return new ServerView(ServerPhase.Silent) { Problem = problem, DiskWarning = disk };
+            return new ServerView(ServerPhase.Silent) { Problem = problem };
         }
 
         _isLoading = false;
@@ -178,15 +176,14 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             IsReplicating = isReplicating && !isCutOff,
             IsAcknowledging = true,
             Failure = role == ServerRole.Primary && files.Marker is not null && !server.IsComplete(status)
-                ? "the primary was restarted outside the cluster's control, and may have lost writes"
-                : HasDiskFailed(role, status, disk) ? "the primary cannot write its append-only file, although its disk has space" : "",
+                ? "the primary was restarted outside the cluster's control, and may have lost writes" : "",
             Divergence = role == ServerRole.Standby ? FindDivergence(status) : null,
             Problem = isCutOff ? $"the replica on {server.Facts.Cluster.Self} no longer receives anything from the primary on {server.Facts.Record?.Primary}. Check the network between the two nodes"
                 : role == ServerRole.Standby && !isReplicating && _follower.HasPrimary ? _follower.Error : "",
-            DiskWarning = disk,
+            WriteError = await WriteError(status, cancel),
             Drifts = await FindDrifts(role, status, config, cancel),
             Settings = _digests.Poll(() => RedisDigests.Read(server)),
-            RestartReason = config.IsSameAs(server.Config) ? "" : "the Redis configuration file was changed after the server started",
+            RestartReason = !_started.HasChanged(server.Config.Lines, config.Lines) ? "" : "the Redis configuration file was changed after the server started",
         };
     }
 
@@ -213,6 +210,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         server.ClearStatus();
         _config.Reset();
         _hostProblems.Reset();
+        _logStart = server.Files.LogLength(server.Config);
         var error = await server.Start(cancel);
         _isLoading = error.Length == 0;
         return error.Length > 0 || await server.WaitForProcess(s_appearTimeout) ? error
@@ -293,10 +291,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             "");
 
     /// <inheritdoc/>
-    public Task<string> RequireStandbys(SyncRecord record, TimeSpan limit, CancellationToken cancel) => server.Execute(
-        cancel,
-        [server.MinReplicasCommand, .. record.SyncStandbys.Where(node => node != record.Primary).Select(
-            server.AllowReplica)]);
+    public Task<string> RequireStandbys(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>
+        _promotion.RequireStandbys(record, cancel);
 
     /// <inheritdoc/>
     public Task<string> EnableWrites(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>
@@ -341,10 +337,35 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         }
     }
 
-    // A full disk is no reason for a failover, because the replicas have as much data.
-    private bool HasDiskFailed(ServerRole role, RedisStatus status, string diskWarning) =>
-        _aofError.Add(role == ServerRole.Primary && status.HasAofError && diskWarning.Length == 0)
-            > server.Settings.SilenceTimeout && ReadinessRules.FailoverRisk(server.Facts.View(null)).Length == 0;
+    private ServerView ObserveFiles()
+    {
+        var files = server.Files;
+        var view = new ServerView(ServerPhase.Down)
+        {
+            Problem = $"see the Redis log (the 'logfile' setting in {server.Settings.ConfigFile})",
+            Position = files.Marker?.PositionAt(0),
+        };
+        if (!_isLoading || files.DataFiles(server.Config).Count == 0)
+        {
+            return view;
+        }
+
+        if (files.LoadError(server.Config, _logStart) is not [_, ..] error)
+        {
+            return _follower.HasPrimary ? view with { Divergence = new("the server exited while it loaded its data") } : view;
+        }
+
+        var cause = $"the server cannot load its data ({error})";
+        return (view with { CanStart = false, Divergence = new(cause) }).WithWarnings(_follower.HasPrimary ? ""
+            : $"{cause}. It gets a new copy once another node is the primary. If no other node has the data, stop the resource, "
+                + $"repair the file with {server.Settings.Kind}-check-aof or restore a backup, and start the resource");
+    }
+
+    // The server answers PING with the error that writes get, unless it is configured to ignore failed snapshots.
+    private async Task<string> WriteError(RedisStatus status, CancellationToken cancel) =>
+        status.HasAofError ? "it cannot write its append-only file"
+        : status.HasDiskError && await server.Send(cancel, ["ping"]) is [RespReply.Error]
+            ? "it cannot save its snapshot" : "";
 
     private Divergence? FindDivergence(RedisStatus status) => server.Files.Marker?.Run == RedisMarker.Written
         ? new Divergence("replica-read-only was set to no or REPLICAOF was run by hand, so the data of this replica may have changed") { HasOwnWrites = true }

@@ -29,6 +29,9 @@ public sealed record RedisConfig(IReadOnlyList<string[]> Directives)
             .Select(name => name.ToUpperInvariant()),
     ];
 
+    /// <summary>One text for each directive, for comparisons.</summary>
+    public IEnumerable<string> Lines => Directives.Select(words => string.Join('\0', words));
+
     /// <summary>Reads a configuration file and the files that it includes.</summary>
     /// <param name="read">Returns the lines of the files that a path or a wildcard pattern names.</param>
     public static RedisConfig Read(string path, Func<string, IEnumerable<string>> read) =>
@@ -46,10 +49,6 @@ public sealed record RedisConfig(IReadOnlyList<string[]> Directives)
 
     /// <summary>Returns the first argument of the last directive with the given name.</summary>
     public string Value(string name, string otherwise = "") => All(name).LastOrDefault()?[0] ?? otherwise;
-
-    /// <summary>True if both have the same directives.</summary>
-    public bool IsSameAs(RedisConfig other) => Directives.Count == other.Directives.Count
-        && Directives.Zip(other.Directives).All(pair => pair.First.SequenceEqual(pair.Second));
 
     private static IEnumerable<string[]> Expand(string path, Func<string, IEnumerable<string>> read, int depth) =>
         read(path)

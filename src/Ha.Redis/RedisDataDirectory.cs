@@ -13,7 +13,15 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
     private const string ProgressFile = "ha-offset";
     private const string LatestFile = "ha-latest";
 
+    private static readonly string[] s_loadErrors =
+    [
+        "Bad file format reading the append only file", "Unexpected end of file reading the append only file",
+        "Short read or OOM loading DB", "Wrong RDB checksum", "Wrong signature trying to load DB",
+        "Internal error in RDB reading", "Error reading the RDB",
+    ];
+
     private (RedisMarker? Mark, bool IsRead) _marker;
+    private RedisMarker? _staged;
     private RedisFile? _latest;
 
     /// <summary>The contents of the agent's marker file, or null if there is none.</summary>
@@ -56,6 +64,36 @@ internal sealed class RedisDataDirectory(string path, ServerAccount account)
             _marker = (marker, true);
         }
     }
+
+    /// <summary>Prepares <see cref="CompleteMarker"/>, which then cannot fail for lack of space.</summary>
+    public void Stage(RedisMarker marker)
+    {
+        account.Impersonate(() => DurableFile.Stage(PathOf(RedisMarker.FileName), marker.Text + "\n"));
+        _staged = marker;
+    }
+
+    /// <summary>Puts the marker that was given to <see cref="Stage"/> into effect.</summary>
+    public void CompleteMarker()
+    {
+        account.Impersonate(() => DurableFile.Complete(PathOf(RedisMarker.FileName)));
+        _marker = (_staged, true);
+    }
+
+    /// <summary>Returns the length of the server's log, or 0 if it has none.</summary>
+    public long LogLength(RedisConfig config) =>
+        account.Impersonate(() => LogOf(config) is { Exists: true } log ? log.Length : 0);
+
+    /// <summary>Returns the server's message about a damaged data file, or empty if its log has none after the given
+    /// offset.</summary>
+    public string LoadError(RedisConfig config, long from)
+    {
+        var lines = account.Impersonate(
+            () => LogOf(config) is { Exists: true } log ? LogFile.LastLines(log.FullName, from) : []);
+        var error = lines.Find(line => s_loadErrors.Any(text => line.Contains(text, StringComparison.Ordinal))) ?? "";
+        return SafeText.Of(error.Split(" # ", 2)[^1].Split(": ")[0].Split(". ")[0]);
+    }
+
+    private FileInfo? LogOf(RedisConfig config) => config.Value("logfile") is [_, ..] name ? new(PathOf(name)) : null;
 
     /// <summary>Forgets the cached marker, because the administrator may have replaced the files.</summary>
     public void Forget() => (_marker, _latest) = (default, null);

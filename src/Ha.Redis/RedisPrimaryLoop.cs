@@ -50,7 +50,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
         var notes = (string[])
         [
             await UpdateSyncStandbys(status, record, addresses, cancel),
-            status.HasDiskError ? "the Redis server refuses writes because it cannot write to its disk. If the disk is full, free some space. Otherwise move the primary to another node with 'ha move'" : "",
+            status is { HasDiskError: true, HasAofError: false } ? "the Redis server's last snapshot has failed. Its log has the cause" : "",
             status.Replicas.Where(one => one.IsOnline).Min(one => (ulong?)one.LagSeconds) > 1
                 ? $"no replica has responded in the last second, so writes {(server.Settings.ContinuesWithoutReplicas ? "may exist only on the primary" : "are refused (NOREPLICAS)")}" : "",
             unknown.Count > 0 ? $"{string.Join(", ", unknown)} {(unknown.Count == 1 ? "is a replica" : "are replicas")} outside the cluster. "

@@ -9,15 +9,23 @@ internal sealed class RedisPromotion(RedisServer server)
     private static readonly TimeSpan s_fetchTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Takes the master role. Returns an error message, or empty on success.</summary>
-    public async Task<string> EnableWrites(SyncRecord record, CancellationToken cancel)
+    /// <summary>Lets the standbys of the record connect. Returns an error message, or empty on success.</summary>
+    public async Task<string> RequireStandbys(SyncRecord record, CancellationToken cancel)
     {
         if (server.LastStatus is not { } status)
         {
             return server.LastError;
         }
 
-        server.Files.Write(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
+        server.Files.Stage(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
+        var standbys = record.SyncStandbys.Where(node => node != record.Primary);
+        return await server.Execute(cancel, [server.MinReplicasCommand, .. standbys.Select(server.AllowReplica)]);
+    }
+
+    /// <summary>Takes the master role. Returns an error message, or empty on success.</summary>
+    public async Task<string> EnableWrites(SyncRecord record, CancellationToken cancel)
+    {
+        server.Files.CompleteMarker();
         var error = await server.Execute(cancel, ["replicaof", "no", "one"]);
         if (error.Length == 0)
         {

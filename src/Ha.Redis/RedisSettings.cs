@@ -28,7 +28,7 @@ public sealed record RedisSettings
                 ShortDescription = "Suppress the warning that a failover can lose writes that were not confirmed with the Redis command WAIT",
             },
             new AgentParameter { Name = "program", ShortDescription = "The path of the server binary. Defaults to the path in the distribution's package" },
-            new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
+            new AgentParameter { Name = "config", IsReloadable = true, ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
             new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
             new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server. Defaults to the account named redis or valkey" },
             new AgentParameter { Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },

@@ -118,6 +118,40 @@ public sealed class ProcedureTests
     }
 
     [Fact]
+    public void A_rolling_restart_names_the_warning_that_refuses_it_or_that_it_waits_for()
+    {
+        using var world = Started(Restart);
+        void Report(string? note) =>
+            world.Scene.Commit(new CibChange.SetAttribute("n2", "mariadb-note-db", note, IsPermanent: false, ""));
+        string Text() => DatabaseRestart.Kind.Describe(world.Find(Restart)!);
+        world.Scene.Until(() => world.Served.Count == 1);
+        Report("WAL is not archived");
+        world.Scene.Until(() => Text().EndsWith("because n2 reports \"WAL is not archived\".", StringComparison.Ordinal));
+        Report(null);
+        world.Scene.Until(() => world.Served.Count == 2);
+        Assert.DoesNotContain("archived", Text(), StringComparison.Ordinal);
+        world.Scene.Until(() => world.Find(Restart)?.State == "done");
+        Report("the disk is full");
+        world.Scene.Stays(() => true, seconds: 5);
+        Assert.Contains("n2 reports \"the disk is full\"", world.Send("n1", "start", Restart).Text, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData("promote_0", 3), InlineData("monitor_1000", 2)]
+    public void Only_failed_promotions_do_not_count_toward_a_migration_threshold_of_a_database(string key, int running)
+    {
+        using var scene = new Scene(3, isEmbedded: true);
+        scene.Apply("""
+            fencing.power.agent = fence_lab
+            resources.db { agent = "ha:mariadb", meta.migration-threshold = 3 }
+            clones.dbs { of = db, meta.promotable = true }
+            """);
+        scene.Until(() => scene.Cluster.World.CountOf("db") == 3);
+        scene.Commit(new CibChange.SetAttribute("n2", $"fail-count-db#{key}", "3", IsPermanent: false, ""));
+        scene.Stays(() => true, seconds: 30);
+        Assert.Equal(running, scene.Cluster.World.CountOf("db"));
+    }
+
+    [Fact]
     public void A_rolling_restart_stops_one_instance_at_a_time()
     {
         using var world = Started(Roll);

@@ -16,11 +16,14 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
 
     // All servers, and those that are still to be restarted. The first primary is the last of both.
     private const string Servers = "servers", Queue = "queue";
-    private const string Primary = "primary", Pending = "pending";
+    private const string Primary = "primary", Pending = "pending", Waiting = "waiting";
 
     // Longer than a replica's monitor interval, because its last result may be out of date.
     private const int StableSeconds = 2;
     private const int SwitchoverPatienceSeconds = 30;
+
+    // Each restart causes warnings that end by themselves.
+    private const int WarningSeconds = 15;
 
     public static DatabaseRestart Kind { get; } = new();
 
@@ -51,8 +54,9 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
         var (node, all) = (ServerOf(procedure), procedure.Words(Servers));
         if (procedure.State != ProcedureStates.Done)
         {
-            return node == procedure.Value(Primary) ? $"Switching {procedure.Resource} over from {node} to a replica."
+            var step = node == procedure.Value(Primary) ? $"Switching {procedure.Resource} over from {node} to a replica."
                 : $"Restarting {procedure.Resource} on {node} ({Array.IndexOf(all, node) + 1} of {all.Length}).";
+            return procedure.Value(Waiting) is [_, ..] warning ? $"{step} This waits, because {warning}." : step;
         }
 
         return procedure.Words(Pending) is not [_, ..] pending ? "The rolling restart is complete."
@@ -66,6 +70,19 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
     protected override string ServerOf(Procedure procedure) => procedure.Words(Queue).FirstOrDefault("");
 
     protected override ProcedureStep? Next(HealthInput input, Procedure procedure, DatabaseView database)
+    {
+        var isShown = procedure.Value(Waiting).Length > 0;
+        if (Advance(input, procedure, database) is { } step)
+        {
+            return isShown ? step with { Next = step.Next?.With(Waiting) } : step;
+        }
+
+        // A text that changes is not stored again, because that would restart the timeout.
+        return isShown || WarningOf(database, procedure.Words(Servers)) is not { } warning ? null
+            : new ProcedureStep(procedure.With(Waiting, warning)) { AfterSeconds = WarningSeconds };
+    }
+
+    private ProcedureStep? Advance(HealthInput input, Procedure procedure, DatabaseView database)
     {
         var (node, expected) = (ServerOf(procedure), procedure.Value(Primary));
         if (IsOverdue(input, procedure))
@@ -154,6 +171,11 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
             return paused;
         }
 
+        if (replicas.TrueForAll(node => Replicates(database, node)) && WarningOf(database, replicas) is { } warning)
+        {
+            return $"A rolling restart requires replicas without warnings, but {warning}. {details}";
+        }
+
         if (replicas.Count == 0 || !IsReady(database, running))
         {
             return $"A rolling restart requires a primary and at least one replica, and all replicas must be replicating. {details}";
@@ -170,13 +192,15 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
     }
 
     // Every server counts, because restarting one replica while another is away could block commits.
-    private static bool IsReady(DatabaseView database, IEnumerable<string> servers)
-    {
-        bool HasWarning(string node) => database.Published(node, DatabaseNames.RestartPending) is null
-            && AgentNotes.Of(database.Cib).Any(note => note.ResourceId == database.Id && note.Node == node);
+    private static bool IsReady(DatabaseView database, IReadOnlyList<string> servers) =>
+        database.Primary is { } primary && WarningOf(database, servers) is null
+        && servers.Except([primary]).All(node => Replicates(database, node)
+            && database.Published(node, DatabaseNames.Request) is null && WhyPaused(database, node) is null);
 
-        return database.Primary is { } primary && servers.Except([primary]).All(node => Replicates(database, node)
-            && database.Published(node, DatabaseNames.Request) is null && !HasWarning(node)
-            && WhyPaused(database, node) is null);
-    }
+    // A pending restart may be what ends a replica's warning.
+    private static string? WarningOf(DatabaseView database, IReadOnlyList<string> servers) => (
+        from note in AgentNotes.Of(database.Cib)
+        where note.ResourceId == database.Id && note.Node != database.Primary && servers.Contains(note.Node)
+        where database.Published(note.Node, DatabaseNames.RestartPending) is null
+        select $"{note.Node} reports \"{note.Text}\"").FirstOrDefault();
 }

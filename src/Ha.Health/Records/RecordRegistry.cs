@@ -27,6 +27,7 @@ internal static class RecordRegistry
         "position", "question", "note", "takeover", DatabaseNames.Primary, DatabaseNames.Lag, DatabaseNames.RejectedBy,
         DatabaseNames.RestartPending, DatabaseNames.Kept, DatabaseNames.Request, DatabaseNames.PurgeRequest,
         DatabaseNames.Unready, DatabaseNames.Progress, DatabaseNames.Upstream, DatabaseNames.LagBytes,
+        DatabaseNames.Change,
     ];
 
     private static readonly string[] s_mariadbAttributes =
@@ -82,7 +83,6 @@ internal static class RecordRegistry
         Option(NewResources.Option, "the scheduler", "until the new resources have run") with { AffectsPlans = true },
         Option(WebRecords.TokenPrefix + "*", "'ha token'", Permanent),
         Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
-        Option(JsonRecords.Prefix + "*", "a later release", Permanent),
         .. NodeRecords.Kinds,
         .. Attributes("alerts", CibChange.AlertCursorAttribute),
         .. Attributes("the web UI", WebRecords.UrlAttribute),
@@ -101,6 +101,7 @@ internal static class RecordRegistry
             "a virtual IP", RoutedAddressRules.SessionAttribute, RoutedAddressRules.OutageAttribute,
             "#vip-unexported-*"),
         .. DatabaseNames.AgentTypes.SelectMany(OfDatabase),
+        Option(JsonRecords.Prefix + "*", "a later release", Permanent),
     ];
 
     /// <summary>Returns the kind of a record, or null if the name is not that of a record.</summary>

@@ -105,7 +105,7 @@ internal static class DatabaseConditions
         if (DatabaseFileChecks.FiniteThreshold(database.Cib.Configuration, id) is { Value: var threshold })
         {
             yield return FailureLimit.Of(
-                id, $"{id} has migration-threshold = {threshold}, so refused promotions can stop a healthy replica and block commits.",
+                id, $"{id} has migration-threshold = {threshold}, so earlier failures can keep a healthy replica stopped and block commits.",
                 $"Set meta.migration-threshold = INFINITY for {id}.");
         }
 

@@ -246,6 +246,7 @@ internal sealed class ServerFarm : IDisposable
         }
 
         EndPrograms();
+        SmallDisk.UnmountAll(Folder);
         if (Environment.GetEnvironmentVariable("HA_TEST_KEEP") is null)
         {
             Directory.Delete(Folder, recursive: true);

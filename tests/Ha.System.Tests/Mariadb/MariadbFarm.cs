@@ -266,6 +266,7 @@ internal sealed class MariadbFarm : IDisposable
             process.KillAll(TimeProvider.System, TimeSpan.FromSeconds(5)).GetAwaiter().GetResult();
         }
 
+        SmallDisk.UnmountAll(_folder);
         if (Environment.GetEnvironmentVariable("HA_TEST_KEEP") is null)
         {
             // A copy that was in progress can write a few more files before its programs have exited.

@@ -255,6 +255,7 @@ internal sealed class RedisFarm : IDisposable
 
         using var strangers = new ServerProcess(_folder, ServerAccount.Find(Account).Account!, s_names);
         strangers.KillAll(TimeProvider.System, TimeSpan.FromSeconds(5)).GetAwaiter().GetResult();
+        SmallDisk.UnmountAll(_folder);
         if (Environment.GetEnvironmentVariable("HA_TEST_KEEP") is null)
         {
             Directory.Delete(_folder, recursive: true);

@@ -42,6 +42,8 @@ internal sealed class StoreNode(string name)
     /// <summary>True while something on this host breaks replication again after every copy.</summary>
     public bool IsMisconfigured { get; set; }
 
+    public Defect Defect { get; set; }
+
     public bool HasRoom { get; set; } = true;
 
     /// <summary>True while a changed setting lets commits return without a replica.</summary>
@@ -92,7 +94,10 @@ internal sealed class StoreNode(string name)
         IsReplicating = isReplicating,
         IsAcknowledging = true,
         Divergence = Divergence,
-        HasRoomForCopy = HasRoom,
+        HasRoomForCopy = HasRoom && Defect != Defect.FullDisk,
+        Disk = Defect == Defect.FullDisk ? new DiskUse("/data", 0) : DiskUse.Unknown,
+        WriteError = Defect == Defect.FullDisk ? "a write fails" : "",
+        HasUntriedSettings = Defect == Defect.BadSettings,
         Progress = (100, 100 - (ulong)Backlog),
         WhyStuck = IsRunning && WaitsForArchive ? "the archive hangs" : "",
         WhyUnready = IsUnready ? "its settings differ" : "",

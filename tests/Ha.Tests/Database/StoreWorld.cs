@@ -15,10 +15,10 @@ internal sealed partial class StoreWorld
     private readonly Random _random;
     private readonly StoreNode[] _nodes;
     private readonly ValueList<string> _names;
-    private readonly DatabasePolicy _policy;
     private readonly int _kind;
     private readonly bool _isSlow;
     private readonly List<string>? _trace;
+    private DatabasePolicy _policy;
     private SyncRecord? _record;
     private AcceptedLoss? _accepted;
     private FinalPosition? _stopped;
@@ -88,7 +88,7 @@ internal sealed partial class StoreWorld
     private bool IsListed(StoreNode node) => _record?.SyncStandbys.Contains(node.Name) == true;
 
     private bool IsReplicating(StoreNode node) => node is { IsRunning: true, IsMember: true, Divergence: null }
-        && Primary is not null && node.Source == _record!.PromotionId;
+        && node.Defect != Defect.FullDisk && Primary is not null && node.Source == _record!.PromotionId;
 
     private ClusterView ViewOf(StoreNode self)
     {
@@ -165,7 +165,10 @@ internal sealed partial class StoreWorld
         switch (decision.Action)
         {
             case DatabaseAction.Launch:
-                node.IsRunning = true;
+                node.IsRunning = node.Defect is not (Defect.DoesNotStart or Defect.BadSettings);
+                break;
+            case DatabaseAction.FallBack:
+                (node.Defect, FallBacks) = (Defect.None, FallBacks + 1);
                 break;
             case DatabaseAction.Restart:
                 Crash(node, isClean: true);
@@ -245,7 +248,7 @@ internal sealed partial class StoreWorld
 
     private void Replicate()
     {
-        if (Primary is not { IsWritable: true, Busy.Left: 0 } primary)
+        if (Primary is not { IsWritable: true, Busy.Left: 0, Defect: not Defect.FullDisk } primary)
         {
             return;
         }
@@ -281,6 +284,7 @@ internal sealed partial class StoreWorld
 
         if (Primary is { Score: { } score } primary && Array.Exists(_nodes, node => node.Score > score))
         {
+            Handovers += score == PromotionScoreRules.HandingOver ? 1 : 0;
             Demote(primary);
         }
 
@@ -343,13 +347,19 @@ internal sealed partial class StoreWorld
             UncheckedNodes.Without(_unchecked, node.Name), allowed.Unchecked, own.Position);
         var previous = DatabaseMachine.BaseRecord(_record, own, allowed);
         var identity = own.SystemId != 0 ? own.SystemId : (ulong)++_ids;
-        _record = new SyncRecord(
+        var next = new SyncRecord(
             (previous?.Serial ?? 0) + 1, identity, node.Name, previous?.SyncStandbys ?? [], 1,
             new WalPosition((previous?.Reached.Timeline ?? 0) + 1, own.Position.Lsn));
+        if (FailsPromotion(node, ViewOf(node), next, allowed))
+        {
+            return;
+        }
+
+        _record = next;
         CheckPromotion(node, allowed);
         (_refusal, _promotedAfter, _unreplicated, node.Source, Promotions) = ("", _ids, 0, null, Promotions + 1);
         Array.ForEach(_nodes, one => (one.Copies, one.Refusals, one.Divergence) = (0, 0, null));
-        if (_now.TotalSeconds < FaultSeconds && _random.Next(12) == 0)
+        if (!_hasDefects && _now.TotalSeconds < FaultSeconds && _random.Next(12) == 0)
         {
             // The host fails between the commit and the first write.
             PowerOff(node);

@@ -16,6 +16,33 @@ public sealed class StoreWorldTests
     [Fact, Trait("Tier", "full/sim")]
     public void With_slow_replay_and_an_archive_ten_thousand_seeds_end_with_a_primary() => Check(10_000, isSlow: true);
 
+    [Fact, Trait("Tier", "gate")]
+    public void With_a_defective_node_the_first_seeds_end_with_a_primary_that_accepts_writes() => CheckDefects(500);
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void With_a_defective_node_ten_thousand_seeds_end_with_a_primary_that_accepts_writes() =>
+        CheckDefects(10_000);
+
+    private static void CheckDefects(int seeds)
+    {
+        var (handovers, restored, fallBacks) = (0, 0, 0);
+        for (var seed = 0; seed < seeds; seed++)
+        {
+            var world = new StoreWorld(seed);
+            if (world.RunWithDefect() is [_, ..] problem)
+            {
+                var trace = new List<string>();
+                new StoreWorld(seed, trace).RunWithDefect();
+                Assert.Fail($"seed {seed}: {problem}\n{string.Join('\n', trace.DistinctBy(line => line.Split(' ', 2)[1]).TakeLast(40))}");
+            }
+
+            (handovers, restored, fallBacks) =
+                (handovers + world.Handovers, restored + world.RestoredRecords, fallBacks + world.FallBacks);
+        }
+
+        Assert.All([handovers, restored, fallBacks], count => Assert.InRange(count, seeds / 100, int.MaxValue));
+    }
+
     private static void Check(int seeds, bool isSlow = false)
     {
         var (promotions, clones) = (0, 0);

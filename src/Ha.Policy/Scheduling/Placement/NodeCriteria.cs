@@ -60,6 +60,7 @@ internal static class NodeCriteria
         }
 
         var count = FailCounts.Of(run, resource, node, isEffective: true, withLaunched: true).Count;
+        count -= count is > 0 and < Scores.Infinity ? FailCounts.OfRefusedPromotions(run, resource, node) : 0;
         if (count <= 0 || node.Attribute(RetryPrefix + resource.HistoryId) is not null)
         {
             return false;

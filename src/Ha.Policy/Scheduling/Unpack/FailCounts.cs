@@ -63,6 +63,12 @@ internal static class FailCounts
         return (count, last);
     }
 
+    /// <summary>Returns the failed promotions of a built-in database agent. They leave a running replica, which the
+    /// next primary needs, and so do not count toward the migration-threshold.</summary>
+    public static int OfRefusedPromotions(PolicyRun run, PolicyResource resource, PolicyNode node) =>
+        run.IsLive && resource.Agent is { Class: "ha" } agent && UnfencedPair.DatabaseTypes.Contains(agent.Type)
+            ? Scores.Parse(node.Attribute($"{CountPrefix}{WithoutInstanceNumber(resource.HistoryId)}#promote_0"), 0) : 0;
+
     private static (int Count, long Last) Sum(
         Dictionary<string, List<(string Instance, int Count, long Last)>> table, PolicyResource resource)
     {

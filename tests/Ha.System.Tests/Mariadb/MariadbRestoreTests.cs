@@ -1,0 +1,123 @@
+using Ha.Tests.Database;
+
+namespace Ha.Tests.Mariadb;
+
+/// <summary>ha:mariadb with real servers into which data is loaded, whose disk fills, or that apply slowly.</summary>
+[Trait("Tier", "full/databases")]
+public sealed class MariadbRestoreTests
+{
+    [Theory, Requires(Need.Mariadb), InlineData(""), InlineData("flush privileges")]
+    public async Task The_accounts_that_a_dump_has_removed_are_created_again(string then)
+    {
+        using var farm = await Start();
+        await farm.Rule("n1", $"delete from mysql.global_priv where user = 'replicator'; {then}");
+        await farm.Until("the repair", () => Task.FromResult(farm.Log.Split("corrected the replication user").Length > 2));
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Ask("n2", "insert into d.t values (1)", seconds: 120);
+        await farm.Rows("n1", "1");
+        Assert.Equal("0", await farm.Rule("n2", "select count(*) from mysql.user where user = 'replicator' and password = ''"));
+        Assert.True(farm.Copies == 1, farm.Log);
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_table_that_only_the_primary_has_makes_the_replica_unready()
+    {
+        using var farm = await Start();
+        await farm.Rule("n1", "set sql_log_bin = 0; create table d.loaded (i int primary key)");
+        await farm.Reports("n1", "n2 is not, because the tables of the database d differ");
+        await farm.Rule("n2", "set sql_log_bin = 0; create table d.loaded (i int primary key)");
+        await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Root, Need.Mariadb)]
+    public async Task A_primary_with_a_full_disk_hands_over()
+    {
+        using var farm = await Start(smallDisk: "n1");
+        await farm.Ask("n1", "insert into d.t values (1)");
+        SmallDisk.Fill(farm.DataOf("n1"));
+        var blocked = farm.Ask("n1", "insert into d.t select seq from d.seq_100_to_9000", seconds: 120);
+        await farm.Until("the handover", () => Task.FromResult(farm.Cluster.Attribute("n1", "master-db") == "-3"));
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Ask("n2", "insert into d.t values (2)", seconds: 120);
+        await Task.WhenAny(blocked);
+        Assert.Equal(blocked.IsCompletedSuccessfully ? "8903" : "2", await farm.Ask("n2", "select count(*) from d.t"));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task The_last_primary_returns_if_it_is_ready_before_the_replica_has_applied_its_log()
+    {
+        using var farm = await Start();
+        await farm.Rule(
+            "n1", "set binlog_format = statement; insert into d.t values (1 + sleep(if(@@global.read_only, 600, 0)))");
+        farm.Signal("n1", "KILL");
+        await farm.Done("n1", "stop");
+        var promoting = farm.Order("n2", "promote");
+        await farm.Done("n1", "start");
+        Assert.Contains("is ready first", (await promoting).Reason, StringComparison.Ordinal);
+        await farm.Done("n1", "promote");
+        await farm.Ask("n1", "insert into d.t values (2)", seconds: 120);
+        await farm.Rows("n1", "1,2");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_pending_restart_outlasts_a_restart_of_the_daemon()
+    {
+        using var farm = await Start();
+        await farm.Until("the first check", () => Task.FromResult(File.Exists($"{farm.DataOf("n1")}/ha-configuration")));
+        farm.Configure("table_open_cache=500");
+        farm.Begin("n1");
+        await farm.Until("the pending restart", async () =>
+            (await farm.Order("n1", "monitor")).Code != 7 && farm.Cluster.Attribute("n1", "mariadb-restart-db") is not null);
+    }
+
+    [Theory, Requires(Need.Mariadb)]
+    [InlineData(1, true, true), InlineData(1, false, true), InlineData(0, true, false)]
+    public async Task After_both_servers_are_killed_the_replica_takes_over_only_if_it_syncs_its_relay_log(
+        int sync, bool hasBacklog, bool isPromoted)
+    {
+        using var farm = await Start(option: $"sync_relay_log={sync}");
+        await farm.Until("the mark", () => Task.FromResult(sync == 0 || File.Exists($"{farm.DataOf("n2")}/ha-synced")));
+        using var backup = hasBacklog ? await farm.Hold("n2") : null;
+        await farm.Ask("n1", "insert into d.t values (1); insert into d.t values (2)");
+        await farm.Rows("n2", hasBacklog ? "" : "1,2");
+        farm.Cluster.Leave("n1");
+        farm.Signal("n1", "KILL");
+        farm.Signal("n2", "KILL");
+        await farm.Done("n2", "stop");
+        await farm.Done("n2", "start");
+        await farm.Until("the verdict", async () => isPromoted ? farm.Cluster.Attribute("n2", "master-db") == "500"
+            : (await farm.Messages("n2")).Contains("ha db accept-loss", StringComparison.Ordinal));
+        Assert.Equal(isPromoted, (await farm.Order("n2", "promote")).Code == 0);
+        await farm.Rows("n2", "1,2");
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_server_that_is_started_by_hand_beside_the_primary_is_reported()
+    {
+        using var farm = await Start();
+        await farm.Done("n2", "stop");
+        await farm.StartByHand("n2");
+        await farm.Until("the warning", () => Task.FromResult(
+            farm.Cluster.Attribute("n2", "mariadb-note-db")?.Contains("has not started it", StringComparison.Ordinal) == true));
+        farm.Signal("n2", "TERM");
+        await farm.Until("its end", () => Task.FromResult(farm.Cluster.Attribute("n2", "mariadb-note-db") is null));
+    }
+
+    private static async Task<MariadbFarm> Start(string? smallDisk = null, string option = "")
+    {
+        var farm = await MariadbFarm.Make("n1", "n2");
+        farm.Configure(option);
+        farm.Parameters["when_alone"] = "go-on";
+        if (smallDisk is not null)
+        {
+            SmallDisk.Mount(farm.DataOf(smallDisk), 250);
+        }
+
+        await farm.StartAll();
+        await farm.Rows("n2", "");
+        await farm.Healthy("n1", "n2");
+        return farm;
+    }
+}
