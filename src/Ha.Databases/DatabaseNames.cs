@@ -107,6 +107,13 @@ public static class DatabaseNames
     /// <summary>Permanent node attribute: the standby that this node's PostgreSQL standby streams from.</summary>
     public const string ReplicateFrom = "db-replicate-from";
 
+    /// <summary>Permanent node attribute: take PostgreSQL's copies from this node's standby, if it replicates.</summary>
+    public const string CloneFrom = "db-clone-from";
+
+    /// <summary>Permanent node attribute: a number. PostgreSQL's commits wait for the standbys with the highest
+    /// ones.</summary>
+    public const string SyncPriority = "db-sync-priority";
+
     /// <summary>The agents that use these names.</summary>
     public static IReadOnlyList<string> AgentTypes => UnfencedPair.DatabaseTypes;
 

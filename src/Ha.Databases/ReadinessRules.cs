@@ -286,7 +286,7 @@ public static class ReadinessRules
 
         var limit = (policy.MaxLag ?? s_reportedLag) + server.ApplyDelay;
         return !server.IsReplicating ? $"the server does not replicate from {record.Primary} yet"
-            : !cluster.NeverAcknowledges
+            : !cluster.NeverAcknowledges && !server.IsOutranked
                 && !(server is { IsAcknowledging: true, IsComplete: true } && record.SyncStandbys.Contains(
                     cluster.Self))
                 ? "the server is catching up, and is not a synchronous standby yet"

@@ -78,6 +78,9 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>True if the server acknowledges what it receives.</summary>
     public bool IsAcknowledging { get; init; }
 
+    /// <summary>True if the replica need not be synchronous, because enough that are have a higher priority.</summary>
+    public bool IsOutranked { get; init; }
+
     /// <summary>How far the primary's log is known to reach, and how much of it the server has applied.</summary>
     public (ulong Received, ulong Applied) Progress { get; init; }
 

@@ -190,6 +190,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             SkipsReplicas = isLeading && server.Facts.Record is { } record
                 && !(CommitChecks.WaitsForStandbys(status.Commit) && SyncList.Parse(status.SyncNames).Keeps(record)),
             IsAcknowledging = true,
+            IsOutranked = server.IsOutranked,
             Progress = status.IsPrimary ? default : ProgressOf(status),
             Divergence = IsFollowing(status) ? null : _follower.Divergence,
             Problem = status.IsStreaming ? "" : _follower.Error,

@@ -26,6 +26,7 @@ internal sealed class PostgresFollower(PostgresServer server)
 
     private readonly PeriodicCheck<string> _login = new(server.Time, s_loginInterval, "", PostgresServer.IsExpected);
     private readonly ReplayErrors _replayErrors = new();
+    private readonly CopySources _copy = new(server, s_jobTimeout);
     private (string? Path, long Length) _logEnd;
     private long _streamedAt;
     private (string Promotion, Divergence Cause)? _diverged;
@@ -416,17 +417,10 @@ internal sealed class PostgresFollower(PostgresServer server)
 
         // A backup is tried only once in a row, because it may be too old to catch up from.
         _wasRestored = settings.CloneCommand is { } command && !_wasRestored && tablespaces.Count == 0
-            && await RestoreBackup(command, record, keptName, cancel);
-        if (!_wasRestored)
+            && await _copy.Restore(command, record.Primary, keptName, cancel);
+        if (!_wasRestored && await _copy.Take(record.Primary, tablespaces, keptName, cancel) is [_, ..] error)
         {
-            server.Log($"copying the data of {record.Primary} to this node");
-            await using var reserved = await ReplicationProbe.ReserveWal(
-                settings, address, server.Facts.Cluster.Self, cancel);
-            if (await server.Programs.Clone(
-                address, tablespaces, keptName, s_jobTimeout, cancel) is { Length: > 0 } error)
-            {
-                return new RepairResult(error);
-            }
+            return new RepairResult(error);
         }
 
         (_diverged, _damaged, _wasLaunched, _isStarting) = (null, null, false, false);
@@ -436,25 +430,6 @@ internal sealed class PostgresFollower(PostgresServer server)
         server.DataDirectory.Set(ServerConfiguration.KeptParameters(own));
         server.DataDirectory.MarkStandby();
         return RepairResult.Done;
-    }
-
-    private async Task<bool> RestoreBackup(string command, SyncRecord record, string keptName, CancellationToken cancel)
-    {
-        var address = server.Facts.Cluster.AddressOf(record.Primary);
-        if (await ReplicationProbe.Run(server.Remote, address, from: null, cancel)
-            is not ReplicationAnswer.Accepted primary)
-        {
-            return false;
-        }
-
-        server.Log("restoring a backup with clone_command (a resource parameter) to create this standby's data");
-        var error = await server.Programs.RestoreBackup(command, primary, keptName, s_jobTimeout, cancel);
-        if (error.Length > 0)
-        {
-            server.Log(error);
-        }
-
-        return error.Length == 0;
     }
 
     // Checks first that the primary accepts replication connections, so that the repair does not fail halfway.

@@ -169,7 +169,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
                 .Select(standby => new StandbyView(
                     standby.Name,
                     standby.State == "streaming" && members.Contains(standby.Name) && eligible.Contains(standby.Name),
-                    standby.Flushed))
+                    standby.Flushed, server.PriorityOf(standby.Name)))
                 .ToValueList(),
             IsWithin(s_listChangeDelay))
         {

@@ -236,21 +236,31 @@ internal sealed class PostgresPrograms(
         }
     }
 
-    /// <summary>Takes a base backup of the primary and replaces the local data with it. The old data is moved aside
-    /// only after the backup is complete.</summary>
-    /// <param name="address">The primary's host.</param>
+    /// <summary>Takes a base backup of a server and replaces the local data with it. The old data is moved aside only
+    /// after the backup is complete.</summary>
+    /// <param name="address">That server's host.</param>
     /// <param name="tablespaces">The tablespace directories outside the data directory.</param>
     /// <param name="keptName">The name for the old data.</param>
+    /// <param name="required">The <see cref="RequiredPosition"/> of a standby's copy; null for the primary's.</param>
     /// <returns>An error message, or empty on success.</returns>
     public Task<string> Clone(
-        string address, IReadOnlyList<string> tablespaces, string keptName, TimeSpan timeout,
-        CancellationToken cancel) => Replace(tablespaces, keptName, async copy => await Run(
-            "pg_basebackup",
-            [
-                "-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. Rate,
-                .. copy.Arguments,
-            ],
-            await ClientEnvironment(address, cancel), timeout, cancel));
+        string address, IReadOnlyList<string> tablespaces, string keptName, WalPosition? required, TimeSpan timeout,
+        CancellationToken cancel) => Replace(tablespaces, keptName, async copy =>
+        {
+            var error = await Run(
+                "pg_basebackup",
+                [
+                    "-D", copy.StagingPath, "-d", Source(address), "-X", "stream", "-c", "fast", "--no-password", .. Rate,
+                    .. copy.Arguments,
+                ],
+                await ClientEnvironment(address, cancel), timeout, cancel);
+            if (error.Length == 0 && required is { } position)
+            {
+                Require(copy, position);
+            }
+
+            return error;
+        });
 
     /// <summary>Runs the resource's <c>clone_command</c> and replaces the local data with the backup that it
     /// restores.</summary>
@@ -278,10 +288,12 @@ internal sealed class PostgresPrograms(
             }
 
             account.Impersonate(copy.AdaptRestored);
-            account.Impersonate(() => DurableFile.Write(
-                Path.Combine(copy.StagingPath, RequiredPosition.FileName), $"{primary.Position}\n"));
+            Require(copy, primary.Position);
             return "";
         });
+
+    private void Require(DataCopy copy, WalPosition position) => account.Impersonate(
+        () => DurableFile.Write(Path.Combine(copy.StagingPath, RequiredPosition.FileName), $"{position}\n"));
 
     private async Task<string> Replace(
         IReadOnlyList<string> tablespaces, string keptName, Func<DataCopy, Task<string>> fill)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -91,6 +92,20 @@ internal sealed class PostgresServer : DatabaseServer
     /// <summary>The configured nodes that may be synchronous standbys.</summary>
     public ValueList<string> EligibleNodes =>
         Facts.Cluster.Nodes.Where(node => !Facts.IsMarked(node, DatabaseNames.NoSync)).ToValueList();
+
+    /// <summary>See <see cref="ServerView.IsOutranked"/>.</summary>
+    public bool IsOutranked => Facts.Record is { Needed: > 0 } record && record.SyncStandbys.Count(
+        node => node != record.Primary && PriorityOf(node) > PriorityOf(Facts.Cluster.Self)) >= record.Needed;
+
+    /// <summary>The standby that copies are to be taken from; null for none.</summary>
+    public string? CopySource => Facts.Cluster.Members.FirstOrDefault(node => node != Facts.Cluster.Self
+        && Facts.IsMarked(node, DatabaseNames.CloneFrom) && Facts.Published(node, DatabaseNames.Lag) == "0"
+        && Facts.Published(node, DatabaseNames.Unready) is null);
+
+    /// <summary>Returns a node's <see cref="DatabaseNames.SyncPriority"/>, which is 0 by default.</summary>
+    public int PriorityOf(string node) => int.TryParse(
+        Facts.Cluster.PermanentAttribute(node, DatabaseNames.SyncPriority), CultureInfo.InvariantCulture, out var value)
+        ? value : 0;
 
     /// <inheritdoc/>
     public override DiskUse Disk() => DataDirectory.Disk();

@@ -58,7 +58,8 @@ public sealed record SyncRule(int Needed, bool ContinuesWithoutStandbys);
 /// <summary>The primary's view of a connected standby.</summary>
 /// <param name="IsStreaming">True if the standby is streaming and its node is a cluster member.</param>
 /// <param name="Flushed">The LSN up to which the standby has flushed WAL.</param>
-public sealed record StandbyView(string Node, bool IsStreaming, ulong Flushed);
+/// <param name="Priority">See <see cref="DatabaseNames.SyncPriority"/>.</param>
+public sealed record StandbyView(string Node, bool IsStreaming, ulong Flushed, int Priority = 0);
 
 /// <summary>The input of <see cref="SyncListMachine"/>.</summary>
 /// <param name="Self">The primary's node name.</param>
@@ -199,14 +200,16 @@ public static class SyncListMachine
     });
 
     // Returns the desired list: the streaming standbys that have caught up to the LSN at which the current list took
-    // effect. If there are too few and the rule requires commits to wait, the currently listed standbys are included
-    // too.
+    // effect, unless enough of them have a higher priority. If there are too few and the rule requires commits to wait,
+    // the currently listed standbys are included too.
     private static SyncList DesiredList(SyncView view)
     {
-        var present = SyncRecord.Sorted(view.Standbys
+        var usable = view.Standbys
             .Where(standby => standby.IsStreaming && standby.Node != view.Self && IsCaughtUp(view, standby))
-            .Where(standby => !BlocksCommits(view, standby))
-            .Select(standby => standby.Node));
+            .Where(standby => !BlocksCommits(view, standby)).ToList();
+        bool IsOutranked(StandbyView standby) =>
+            view.Rule.Needed > 0 && usable.Count(other => other.Priority > standby.Priority) >= view.Rule.Needed;
+        var present = SyncRecord.Sorted(usable.Where(standby => !IsOutranked(standby)).Select(standby => standby.Node));
         if (view.Rule.Needed == 0)
         {
             return new SyncList(present, 0);
@@ -227,7 +230,9 @@ public static class SyncListMachine
     }
 
     private static bool BlocksCommits(SyncView view, StandbyView standby) =>
-        view.Rule.ContinuesWithoutStandbys && view.Stall >= StallLimit && standby.Flushed < view.At;
+        view.Stall >= StallLimit && standby.Flushed < view.At && (view.Rule.ContinuesWithoutStandbys
+            || view.Standbys.Any(other =>
+                other.IsStreaming && other.Priority < standby.Priority && other.Flushed > standby.Flushed));
 
     private static bool IsCaughtUp(SyncView view, StandbyView standby) =>
         standby.Flushed >= (view.AppliedFrom ?? view.At) || view.Applied.Standbys.Contains(standby.Node);

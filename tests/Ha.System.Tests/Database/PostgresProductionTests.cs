@@ -130,6 +130,28 @@ public sealed class PostgresProductionTests
         await StreamsFrom("127.0.77.1");
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_serves_a_copy_and_stays_the_synchronous_one_until_it_is_lost()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
+        farm.Cluster.Mark("n2", "db-clone-from");
+        farm.Cluster.SetOption("n2/db-sync-priority", "10");
+        await Start(farm);
+        await farm.Healthy("n1", "n2");
+        await farm.Done("n3", "start");
+        await farm.Until("the copy", async () => await farm.Ask("n3", "select count(*) from t") == "1");
+        await farm.Healthy("n1", "n2", "n3");
+        Assert.Contains("n3 db: copying the data of n2", farm.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("n3 db: copying the data of n1", farm.Log, StringComparison.Ordinal);
+        await farm.Follows("n2", "n1");
+
+        await farm.Done("n2", "stop");
+        await farm.Follows("n3", "n1");
+        await farm.Ask("n1", "insert into t values (2)");
+        await farm.Done("n2", "start");
+        await farm.Follows("n2", "n1");
+    }
+
     [Fact, Requires(Need.Postgres, Need.TwoPostgresVersions)]
     public async Task The_steps_of_a_major_upgrade_keep_the_data()
     {

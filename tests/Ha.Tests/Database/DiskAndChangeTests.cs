@@ -1,5 +1,6 @@
 using Ha.Databases;
 using Ha.InformationBase.Records;
+using Ha.Postgres;
 
 namespace Ha.Tests.Database;
 
@@ -137,6 +138,20 @@ public sealed class DiskAndChangeTests
         var cluster = s_primary with { Changes = [("n2", ChangeResult.Parse("new no such file"))] };
         Assert.Equal("it failed on n2: no such file", ChangeRules.WhyStopped(cluster, "new"));
         Assert.Equal("", ChangeRules.WhyStopped(cluster, "newer"));
+    }
+
+    [Theory]
+    [InlineData(0, 0, "n2,n3")]
+    [InlineData(10, 0, null)]
+    [InlineData(10, 5, "n2,n3")]
+    public void A_standby_with_a_lower_priority_is_listed_only_if_commits_need_it(
+        int priority, int stallSeconds, string? listed)
+    {
+        var view = new SyncView(
+            "n1", new SyncRule(1, false), s_record, new SyncList(["n2"], 1), AppliedFrom: 100, At: 300,
+            [new StandbyView("n2", true, 200, priority), new StandbyView("n3", true, 300)]) { Stall = At(stallSeconds) };
+        var next = (SyncListMachine.Next(view) as SyncStep.Commit)?.Record;
+        Assert.Equal(listed, next is null ? null : string.Join(',', next.SyncStandbys));
     }
 
     private static TimeSpan At(int seconds) => TimeSpan.FromSeconds(seconds);
