@@ -136,6 +136,7 @@ public sealed class PostgresProductionTests
         using var farm = await ServerFarm.Make(["n1", "n2", "n3"]);
         farm.Cluster.Mark("n2", "db-clone-from");
         farm.Cluster.SetOption("n2/db-sync-priority", "10");
+        await farm.Order("n3", "monitor");
         await Start(farm);
         await farm.Healthy("n1", "n2");
         await farm.Done("n3", "start");
