@@ -14,21 +14,19 @@ public sealed class AvailabilityTests
     // One seed in this many adds, removes and replaces nodes.
     private const int MembershipInterval = 20;
 
-    // An expected failure, which docs/known-issues.md describes. Remove it from both when it is fixed.
-    private const int SeedOfKnownIssue = 1714;
-
     [Fact]
     public void Ordinary_incidents_affect_only_their_own_node() => Assert.Empty(Problems(0, GateSeeds));
 
     [Fact, Trait("Tier", "full/sim")]
-    public void Ordinary_incidents_affect_only_their_own_node_in_many_seeds() => Assert.Equal(
-        [$"sim incident {SeedOfKnownIssue}: S40: the healthy node n1 is reset"], Problems(GateSeeds, 2000 - GateSeeds));
+    public void Ordinary_incidents_affect_only_their_own_node_in_many_seeds() =>
+        Assert.Empty(Problems(GateSeeds, 2000 - GateSeeds));
 
     [Theory]
     [InlineData(53)] // The watchdog reset a node before the executor had to stop its resources.
     [InlineData(190)] // The executors of a fence loop took turns.
     [InlineData(497)] // Half of the votes fenced the other half after each boot.
     [InlineData(1500)] // A daemon that restarted alone in maintenance mode kept a withdrawn watchdog promise.
+    [InlineData(1714)] // The view kept a leader that dropped the large messages of the coordinator.
     [InlineData(2890)] // A late agent's success had been used, and the next fencing still waited for the boot.
     [InlineData(19487)] // The daemons were stopped before a stalled corosync had delivered 'ha pause'.
     [InlineData(18180)] // Only one node had readmitted a peer that all had excluded.

@@ -21,6 +21,9 @@ public sealed record Flap(LinkMember Daemon, int Breaks, bool IsExcluded, TimeSp
 /// whenever a log is transferred, so no epoch would ever finish forming.</para>
 /// <para>The exclusion applies to one link. If another member still has contact with the peer, that member leads the
 /// view and relays the messages.</para>
+/// <para>The view's leader is excluded at its first break, but only until a third node can have taken over from it.
+/// Otherwise this node would go on sending all its messages over the link that has just broken, and its watchdog could
+/// expire although the fault is the leader's.</para>
 /// <para>An exclusion ends early if the peer has been absent for long and another member has brought it back into the
 /// view. Otherwise the peer would depend on that one member, and be lost again if it failed.</para>
 /// <para>A daemon excludes peers only while its remaining contacts have a majority of the votes. Otherwise it deletes
@@ -31,6 +34,7 @@ public static class FlapRules
 {
     private const int BreaksBeforeExclusion = 3;
     private const int MaxDoublings = 4;
+    private const int AgreementsForNewLeader = 3;
 
     // Longer than the time that a host without a daemon gets before it is fenced, so that its resources can fail over.
     private static readonly TimeSpan s_shortestExclusion = TimeSpan.FromSeconds(30);
@@ -50,7 +54,7 @@ public static class FlapRules
             var advice = $"Check the network of {node.Name} for packet loss, and make sure that its MTU is at least 1280.";
             switch (state.Flaps.GetValueOrDefault(node.NodeId))
             {
-                case { IsExcluded: true }:
+                case { IsExcluded: true, Breaks: >= BreaksBeforeExclusion }:
                     yield return new PeerProblem(
                         node.Name, PeerProblemKind.LeftOut,
                         $"The connection to {node.Name} keeps breaking, so this node has suspended the connection and will retry later. {advice} To retry at once, restart ha on {node.Name}.");
@@ -96,10 +100,7 @@ public static class FlapRules
             if (IsBroken(state, member))
             {
                 var breaks = (flaps.GetValueOrDefault(member.NodeId)?.Breaks ?? 0) + 1;
-                var isExcluded = breaks >= BreaksBeforeExclusion && !ViewMachine.IsTwoNode(state.Nodes);
-                var factor = isExcluded ? 1 << Math.Min(breaks - BreaksBeforeExclusion, MaxDoublings) : 1;
-                flaps = flaps.SetItem(member.NodeId, new Flap(
-                    member, breaks, isExcluded, now + (PeriodOf(config, state) * factor)));
+                flaps = flaps.SetItem(member.NodeId, RecordOf(config, state, member, breaks, now));
             }
         }
 
@@ -108,6 +109,25 @@ public static class FlapRules
         {
             Flaps = ImmutableSortedDictionary<uint, Flap>.Empty,
         };
+    }
+
+    private static Flap RecordOf(ViewConfig config, ViewState state, LinkMember member, int breaks, TimeSpan now)
+    {
+        var counted = new Flap(member, breaks, IsExcluded: false, now + PeriodOf(config, state));
+        if (ViewMachine.IsTwoNode(state.Nodes))
+        {
+            return counted;
+        }
+
+        if (breaks >= BreaksBeforeExclusion)
+        {
+            var factor = 1 << Math.Min(breaks - BreaksBeforeExclusion, MaxDoublings);
+            return counted with { IsExcluded = true, Until = now + (PeriodOf(config, state) * factor) };
+        }
+
+        return state.View?.IsLedBy(member) is true
+            ? counted with { IsExcluded = true, Until = now + (config.AgreementTimeout * AgreementsForNewLeader) }
+            : counted;
     }
 
     private static TimeSpan PeriodOf(ViewConfig config, ViewState state) =>

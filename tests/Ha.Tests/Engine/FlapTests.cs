@@ -69,6 +69,21 @@ public sealed class FlapTests
     }
 
     [Fact]
+    public void A_third_node_takes_over_from_a_leader_whose_link_to_a_member_broke_only_for_an_instant()
+    {
+        var world = ViewWorld.Together(3);
+        Assert.True(world[1].State!.IsLeading);
+        world.Cut(1, 2, true);
+        Assert.True(world.RunUntil(() => !world[2].State!.Flaps.IsEmpty, s_second * 2));
+        world.Cut(1, 2, false);
+        Assert.Empty(FlapRules.ProblemsOf(world[2].State!));
+
+        world.Run(s_second * 2);
+        Assert.True(world.IsTogether(), world.ToString());
+        Assert.True(world[3].State!.IsLeading, world.ToString());
+    }
+
+    [Fact]
     public void A_pair_reports_a_flapping_link_until_it_has_been_stable_for_a_while()
     {
         var world = ViewWorld.Together(2);
