@@ -107,7 +107,7 @@ public static class DatabaseNames
     /// <summary>Permanent node attribute: the standby that this node's PostgreSQL standby streams from.</summary>
     public const string ReplicateFrom = "db-replicate-from";
 
-    /// <summary>Permanent node attribute: take PostgreSQL's copies from this node's standby, if it replicates.</summary>
+    /// <summary>Permanent node attribute: copy PostgreSQL from this node's standby, if it replicates.</summary>
     public const string CloneFrom = "db-clone-from";
 
     /// <summary>Permanent node attribute: a number. PostgreSQL's commits wait for the standbys with the highest

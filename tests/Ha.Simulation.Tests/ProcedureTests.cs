@@ -121,8 +121,8 @@ public sealed class ProcedureTests
     public void A_rolling_restart_names_the_warning_that_refuses_it_or_that_it_waits_for()
     {
         using var world = Started(Restart);
-        void Report(string? note) =>
-            world.Scene.Commit(new CibChange.SetAttribute("n2", "mariadb-note-db", note, IsPermanent: false, ""));
+        void Report(string? note, string node = "n2") =>
+            world.Scene.Commit(new CibChange.SetAttribute(node, "mariadb-note-db", note, IsPermanent: false, ""));
         string Text() => DatabaseRestart.Kind.Describe(world.Find(Restart)!);
         world.Scene.Until(() => world.Served.Count == 1);
         Report("WAL is not archived");
@@ -131,9 +131,11 @@ public sealed class ProcedureTests
         world.Scene.Until(() => world.Served.Count == 2);
         Assert.DoesNotContain("archived", Text(), StringComparison.Ordinal);
         world.Scene.Until(() => world.Find(Restart)?.State == "done");
-        Report("the disk is full");
+        var replica = DatabaseView.Find(world.Cib, "db")!.Primary == "n2" ? "n3" : "n2";
+        Report("the disk is full", replica);
         world.Scene.Stays(() => true, seconds: 5);
-        Assert.Contains("n2 reports \"the disk is full\"", world.Send("n1", "start", Restart).Text, StringComparison.Ordinal);
+        var refusal = world.Send("n1", "start", Restart).Text;
+        Assert.Contains($"{replica} reports \"the disk is full\"", refusal, StringComparison.Ordinal);
     }
 
     [Theory, InlineData("promote_0", 3), InlineData("monitor_1000", 2)]
