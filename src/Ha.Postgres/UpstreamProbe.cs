@@ -14,6 +14,9 @@ internal static class UpstreamProbe
     /// <summary>The prefix of the slots that a standby site has on the primary site.</summary>
     public const string SlotPrefix = "hasite_";
 
+    /// <summary>The prefix of the <c>application_name</c> with which a standby site's servers connect.</summary>
+    public const string NamePrefix = "site:";
+
     /// <summary>The setting that is "standby" on the servers of a standby site. Recovery alone would not show that the
     /// site has no primary.</summary>
     public const string RoleSetting = "ha.site";

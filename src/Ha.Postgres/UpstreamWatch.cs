@@ -8,9 +8,13 @@ internal sealed class UpstreamWatch(PostgresServer server)
     // A switchover of the other site is no reason for a warning.
     private static readonly TimeSpan s_reportAfter = TimeSpan.FromSeconds(10);
 
+    // A demoted site is rewound, and may replay its WAL for a while before it connects.
+    private static readonly TimeSpan s_followTimeout = TimeSpan.FromSeconds(30);
+
     private readonly SiteFacts _site = server.Site;
     private readonly InstanceFacts _stored = server.Site.Stored;
     private readonly StallTimer _silence = new(server.Time);
+    private readonly StallTimer _unfollowed = new(server.Time);
     private readonly PeriodicCheck<UpstreamAnswer?> _probe =
         new(server.Time, TimeSpan.FromSeconds(2), null, PostgresServer.IsExpected);
 
@@ -41,7 +45,10 @@ internal sealed class UpstreamWatch(PostgresServer server)
         }
 
         var isSilent = _silence.Add(answer is { Server: null }) > s_reportAfter;
+        var isUnfollowed = s_followTimeout < _unfollowed.Add(answer is { Server: not null, IsPrimary: false }
+            && server.LastStatus is { IsPrimary: true } own && !own.Standbys.Any(IsOfOtherSite));
         return site == SiteRules.Replaced ? Replaced
+            : isUnfollowed ? $"the other site at {address} does not replicate from this one, so it cannot take over without a loss. Run 'ha status' there"
             : role == ServerRole.Standby && _stored.IsPrimaryUp ? ""
             : isSilent ? $"the other site at {address} is not available ({answer!.Error})" : Warning(role, site, answer);
     }
@@ -86,6 +93,9 @@ internal sealed class UpstreamWatch(PostgresServer server)
         await _stored.PublishEvent(text, CancellationToken.None);
         return true;
     }
+
+    private static bool IsOfOtherSite((string Name, string State, ulong Flushed) standby) =>
+        standby.Name.StartsWith(UpstreamProbe.NamePrefix, StringComparison.Ordinal);
 
     private string Replaced =>
         $"the other site has become the primary site, so this one is read-only. Save any rows that only this site has, then run 'ha db demote-site {_stored.Resource} --accept-loss'";

@@ -63,7 +63,7 @@ public sealed class PairRun : IDisposable
             ExpectOneCopy();
             var faulty = Draw([.. Cluster.Hosts]);
             var sound = Cluster.Hosts.First(host => host != faulty);
-            Draw<Action<SimulatedHost, SimulatedHost>>(CutOff, CutOff, Split, LosePower, ShutDown, Freeze)(
+            Draw<Action<SimulatedHost, SimulatedHost>>(CutOff, CutOff, LosePackets, Split, LosePower, ShutDown, Freeze)(
                 faulty, sound);
             Flap();
             Repair();
@@ -91,6 +91,16 @@ public sealed class PairRun : IDisposable
             Cluster.Network.Mute(mute, isMute: false);
         }
 
+        Cluster.Network.Split([0, 1]);
+        Wait(15);
+        ExpectServiceOn(sound);
+    }
+
+    // The connection between the daemons breaks, while some pings still get through.
+    private void LosePackets(SimulatedHost faulty, SimulatedHost sound)
+    {
+        Cluster.Record(faulty.Name, "fault: packet loss");
+        (faulty.LostPingPercent, _splitUntil) = (Draw(20, 40, 90), TimeSpan.MaxValue);
         Cluster.Network.Split([0, 1]);
         Wait(15);
         ExpectServiceOn(sound);
@@ -174,7 +184,7 @@ public sealed class PairRun : IDisposable
     {
         Cluster.Record("n1", "repair");
         Cluster.Network.Heal();
-        Cluster.Hosts.ToList().ForEach(host => host.ReachesGateway = true);
+        Cluster.Hosts.ToList().ForEach(host => (host.ReachesGateway, host.LostPingPercent) = (true, 0));
         _splitUntil = _splitUntil == TimeSpan.MaxValue ? Cluster.Scheduler.Now + s_mergeTime : _splitUntil;
         Expect("L22: the nodes do not meet again", 180, () =>
         {

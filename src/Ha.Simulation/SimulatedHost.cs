@@ -63,6 +63,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// <summary>True if the gateway answers this host's pings.</summary>
     public bool ReachesGateway { get; set; } = true;
 
+    /// <summary>The share of a burst of pings that the gateway does not answer.</summary>
+    public int LostPingPercent { get; set; }
+
     /// <summary>Further facts that this host's next daemon publishes.</summary>
     public IReadOnlyList<ReportSource> Reports { get; set; } = [];
 

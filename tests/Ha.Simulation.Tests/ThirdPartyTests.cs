@@ -26,6 +26,22 @@ public sealed class ThirdPartyTests
     }
 
     [Theory, MemberData(nameof(Delays))]
+    public void The_node_that_loses_packets_does_not_survive(string more, bool isEmbedded)
+    {
+        using var scene = Serving(more, isEmbedded);
+        scene.Cluster["n1"].LostPingPercent = 30;
+        Assert.Equal("n2", Survivor(scene));
+    }
+
+    [Fact]
+    public void A_gateway_that_has_always_limited_its_answers_shows_no_loss()
+    {
+        using var scene = Serving("", isEmbedded: true, lostPingPercent: 80);
+        scene.Cluster.Network.Split([0, 1]);
+        scene.Until(() => !scene.Cluster["n2"].Truth.IsPowered, seconds: 12);
+    }
+
+    [Theory, MemberData(nameof(Delays))]
     public void The_order_stays_if_both_nodes_reach_the_gateway_or_neither_does(string more, bool isEmbedded)
     {
         using var both = Serving(more, isEmbedded);
@@ -88,9 +104,10 @@ public sealed class ThirdPartyTests
         return survivor;
     }
 
-    private static Scene Serving(string more, bool isEmbedded, string old = "")
+    private static Scene Serving(string more, bool isEmbedded, string old = "", int lostPingPercent = 0)
     {
         var scene = new Scene(2, isEmbedded, lostAfter: LostAfterOption.Default, asksThirdParties: host => host != old);
+        scene.Cluster.Hosts.ToList().ForEach(host => host.LostPingPercent = lostPingPercent);
         scene.Cluster.FencingFaults = new FencingFaults { Delay = TimeSpan.FromSeconds(3) };
         scene.Apply("""
             cluster.properties.fencing-action = off

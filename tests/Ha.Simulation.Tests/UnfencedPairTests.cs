@@ -59,7 +59,30 @@ public sealed class UnfencedPairTests
         scene.Stays(() => scene.Where("vip") == "n2");
         scene.Cluster.PowerOff("n2");
         scene.Cluster["n1"].ReachesGateway = true;
-        scene.Until(() => scene.Where("vip") == "n1", seconds: 10);
+        scene.Until(() => scene.Where("vip") == "n1", seconds: 12);
+    }
+
+    [Theory, InlineData(9), InlineData(11), InlineData(40)]
+    public void A_standby_whose_cable_returns_starts_nothing_before_it_meets_its_peer(int seconds)
+    {
+        using var scene = Serving(isEmbedded: true);
+        scene.Cluster["n2"].ReachesGateway = false;
+        scene.Cluster.Network.Split([0, 1]);
+        scene.Stays(() => scene.Where("vip") == "n1", seconds);
+        scene.Cluster["n2"].ReachesGateway = true;
+        scene.Stays(() => scene.Where("vip") == "n1", seconds: 3);
+        scene.Cluster.Network.Heal();
+        scene.Stays(() => scene.Where("vip") == "n1");
+    }
+
+    [Fact]
+    public void A_standby_that_loses_packets_takes_over_only_late()
+    {
+        using var scene = Serving(isEmbedded: true);
+        scene.Cluster["n2"].LostPingPercent = 40;
+        scene.Cluster.PowerOff("n1");
+        scene.Stays(() => scene.Where("vip") == "", seconds: 35);
+        scene.Until(() => scene.Where("vip") == "n2", seconds: 15);
     }
 
     [Theory, InlineData(true), InlineData(false)]

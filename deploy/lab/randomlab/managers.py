@@ -55,6 +55,8 @@ class Manager(ABC):
         """Returns whether the cluster has nothing left to do."""
 
 
+# These stay for ten minutes after a split, and after three power cuts. The checkers double and fenced judge the events.
+REPORTS_OF_THE_PAST = {"ran-twice", "host-restarting"}
 END_RESTART = """list=$(ha procedures list --json) && [[ $list != *'"running"'* ]] &&
   { [[ $list != *'"failed"'* ]] || ha procedures cancel db-restart/db; }"""
 
@@ -97,7 +99,9 @@ class Ha(Manager):
         )
 
     def state(self, site: Site, host: str) -> str:
-        return str(site.get(host, "status").get("state", ""))
+        status = site.get(host, "status")
+        problems = {one["code"] for one in status.get("conditions", []) if one["severity"] != "info"}
+        return "HEALTHY" if problems and problems <= REPORTS_OF_THE_PAST else str(status.get("state", ""))
 
     def is_idle(self, site: Site, host: str) -> bool:
         return site.get(host, "status").get("transition") == "settled"
@@ -114,15 +118,7 @@ class UnfencedHa(Ha):
     def apply(self, site: Site) -> None:
         site.on("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
         site.on("d1", "ha apply --yes --wait=120s")
-        # A condition can be acknowledged once the cluster has recorded it.
-        acknowledge = "if ha conditions ack fencing-disabled > /dev/null 2>&1; then echo done; fi"
-        wait("the record of fencing-disabled", lambda: site.on("d1", acknowledge), every=2, limit=LIMIT_S)
-
-    def state(self, site: Site, host: str) -> str:
-        """The report of a split stays for ten minutes, and would hold up the next round."""
-        status = site.get(host, "status")
-        problems = {one["code"] for one in status.get("conditions", []) if one["severity"] != "info"}
-        return "HEALTHY" if problems == {"ran-twice"} else str(status.get("state", ""))
+        site.on("d1", "ha conditions ack fencing-disabled")
 
 
 # Pacemaker stays down on a host that is back in time to receive the notice of its own fencing. Real hosts boot more

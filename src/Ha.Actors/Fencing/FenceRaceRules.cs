@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
@@ -31,11 +32,10 @@ public static class FenceRaceRules
             : (IsConnected(view, target) ? ShortestDelay : TimeToFence(view, view.Self))
                 * ((Loses(view.Cib, view.Self, target) ? 1 : 0) + (hasCarrier ? 0 : 2));
 
-    /// <summary>Returns how much longer a node waits if none of its third parties answers. The target can fence it
-    /// within that time, whatever delays are configured. Both nodes get the same time, so their order stays if neither
-    /// gets an answer.</summary>
-    public static TimeSpan CutOffDelay(ReplicaView view, string target) =>
-        2 * (IsConnected(view, target) ? ShortestDelay : Turn(view, target));
+    /// <summary>Returns how much longer a node waits if its third parties answer only partly, or not at all. The
+    /// target can fence it within that time, whatever delays are configured. Both nodes get the same time, so their
+    /// order stays if neither gets all answers.</summary>
+    public static TimeSpan CutOffDelay(ReplicaView view, string target) => 2 * Turn(view, target);
 
     /// <summary>Returns how long this node waits after a failed attempt, or null if the target cannot be fencing this
     /// node.</summary>
@@ -93,9 +93,11 @@ public static class FenceRaceRules
             .Append(configured).Max();
     }
 
-    // A target whose host is still connected is not in a partition.
+    // A target whose host is still connected is not in a partition. With packet loss, a host can answer while its
+    // daemon is cut off, and the two nodes notice that many seconds apart.
     private static bool IsConnected(ReplicaView view, string target) =>
-        view.Hosts.Contains(target) || view.LinkMembers.Contains(target);
+        (view.Hosts.Contains(target) || view.LinkMembers.Contains(target))
+        && !view.PeerProblems.Any(one => one.Node == target && one.Kind == PeerProblemKind.PacketLoss);
 
     private static TimeSpan LongestDeviceDelay(Configuration configuration, string node) =>
         FencingDevices.Attempts(configuration, node) is [[var device, ..], ..]

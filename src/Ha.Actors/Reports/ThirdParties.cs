@@ -1,3 +1,4 @@
+using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -8,6 +9,8 @@ namespace Ha.Actors.Reports;
 /// <summary>Pings the hosts that <see cref="ThirdPartyRules"/> choose.</summary>
 internal static class ThirdParties
 {
+    private const int ObservationsBetweenBursts = 30;
+
     // Below the delay of a warning, so that the nodes agree before an alert is due.
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
@@ -26,8 +29,17 @@ internal static class ThirdParties
         };
     }
 
-    /// <summary>Returns as soon as one of the addresses answers.</summary>
-    public static async Task<bool> AnyAnswers(IHostNetwork network, Cib cib, ValueList<string> addresses)
+    /// <summary>Finds out for a fence race whether this node reaches the addresses, and whether it loses
+    /// packets.</summary>
+    public static async Task<Reach> Ask(IHostNetwork network, Cib cib, string self, ValueList<string> addresses)
+    {
+        var any = AnyAnswers(network, cib, addresses);
+        var reach = ThirdPartyRules.SteadyOf(cib, self) is { } steady ? await Burst(network, steady) : Reach.No;
+        return reach == Reach.No && await any ? Reach.Yes : reach;
+    }
+
+    // Returns as soon as one of the addresses answers.
+    private static async Task<bool> AnyAnswers(IHostNetwork network, Cib cib, ValueList<string> addresses)
     {
         var pending = addresses.Select(address => Ask(network, cib, address)).ToList();
         while (pending.Count > 0)
@@ -54,8 +66,31 @@ internal static class ThirdParties
             view.Cib, view.Self, found, [.. candidates.Zip(answers).Where(one => one.Second).Select(one => one.First)]);
         search.IsOn = report.Known is [] && ThirdPartiesOption.Of(view.Cib.Configuration) is null;
         (search.Asked, search.Rounds) = (candidates, isRepeat ? search.Rounds : 0);
-        return report.ToText();
+        return (await WithBurst(network, view, report, search)).ToText();
     }
+
+    private static async Task<ThirdPartyReport> WithBurst(
+        IHostNetwork network, ReplicaView view, ThirdPartyReport report, Search search)
+    {
+        var steady = ThirdPartyRules.SteadyOf(view.Cib, view.Self);
+        if (steady is not null && view.PeerProblems.Any(one => one.Kind == PeerProblemKind.PacketLoss))
+        {
+            return report with { Steady = steady, LosesPings = await Burst(network, steady) == Reach.Partly };
+        }
+
+        // Each address that answers gets one burst in turn, until one has answered it.
+        if (report.Answers && !report.Known.Contains(steady) && search.UntilBurst-- <= 0)
+        {
+            var address = report.Known[search.Bursts++ % report.Known.Length];
+            search.UntilBurst = search.Bursts < report.Known.Length ? 0 : ObservationsBetweenBursts;
+            steady = await Burst(network, address) == Reach.Yes ? address : steady;
+        }
+
+        return report with { Steady = steady };
+    }
+
+    private static async Task<Reach> Burst(IHostNetwork network, string address) =>
+        ThirdPartyRules.ReachOf(await network.CountAnswers(address, ThirdPartyRules.BurstPings));
 
     private static Task<bool> Ask(IHostNetwork network, Cib cib, string address) =>
         network.Answers(address, isNeighbor: ThirdPartiesOption.Of(cib.Configuration) is null);
@@ -68,5 +103,9 @@ internal static class ThirdParties
         public ValueList<string> Asked { get; set; }
 
         public int Rounds { get; set; }
+
+        public int Bursts { get; set; }
+
+        public int UntilBurst { get; set; }
     }
 }

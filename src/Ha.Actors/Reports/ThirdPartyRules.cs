@@ -11,6 +11,11 @@ namespace Ha.Actors.Reports;
 /// the third parties of its peers, so that their results can be compared.</remarks>
 internal static class ThirdPartyRules
 {
+    /// <summary>The size of a burst. It misses a loss of 30 % once in a hundred times, and takes one of 1 % for a fault
+    /// once in several thousand.</summary>
+    public const int BurstPings = 30;
+
+    private const int MinLostPings = 4;
     private const int MaxKnown = 3;
 
     private static readonly ResourceCache<ValueList<IPAddress>> s_virtualIps = new(configuration =>
@@ -73,6 +78,15 @@ internal static class ThirdPartyRules
     /// <summary>Returns the addresses whose silence would show that the node is cut off.</summary>
     public static ValueList<string> ForRace(Cib cib, string self) =>
         ThirdPartyReport.ReachOf(cib, self) == Reach.Unknown ? [] : StillValid(cib, self);
+
+    /// <summary>Returns the node's <see cref="ThirdPartyReport.Steady"/> address, if it may still be asked.</summary>
+    public static string? SteadyOf(Cib cib, string self) =>
+        ThirdPartyReport.Of(cib.Status.Find(self))?.Steady is { } one && !OfNodes(cib).Contains(one)
+        && (ThirdPartiesOption.Of(cib.Configuration)?.Contains(one) ?? true) ? one : null;
+
+    /// <summary>Returns what the answers to a burst show.</summary>
+    public static Reach ReachOf(int answers) =>
+        answers == 0 ? Reach.No : BurstPings - answers >= MinLostPings ? Reach.Partly : Reach.Yes;
 
     // The option may have changed, or an address may have turned out to be a node's.
     private static ValueList<string> StillValid(Cib cib, string self)

@@ -9,7 +9,7 @@ public static class PacketLossReport
     public const string Attribute = "#packet-loss";
 
     /// <summary>True if the paths from a node to all other members lose packets, and a path between two of those does
-    /// not. Two nodes cannot tell at which end the fault is.</summary>
+    /// not. Two nodes can tell at which end the fault is only by a third party.</summary>
     public static bool IsAtFault(Cib cib, string node)
     {
         if (!cib.Status.Nodes.Any(state => PeersOf(state).Length > 0) || cib.Status.Find(node) is not { } own)
@@ -19,6 +19,13 @@ public static class PacketLossReport
 
         // The daemons keep leaving and joining meanwhile.
         var others = cib.Status.Nodes.Where(state => state.IsMember == true && state.Name != node).ToList();
+        if (others is [var peer])
+        {
+            return IsLossy(own, peer) && ThirdPartyReport.Of(own) is { LosesPings: true }
+                && ThirdPartyReport.Of(peer) is { Steady: not null, LosesPings: false, Answers: true }
+                && PeersOf(peer).Contains(node);
+        }
+
         return others.TrueForAll(other => IsLossy(own, other))
             && others.Exists(one => others.Exists(other => other.Name != one.Name && !IsLossy(one, other)));
     }

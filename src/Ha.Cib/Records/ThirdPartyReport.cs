@@ -15,6 +15,9 @@ public enum Reach
 
     /// <summary>They have stopped answering this node, and the fault may well be this node's.</summary>
     No,
+
+    /// <summary>One answers only some of this node's pings, although it used to answer all.</summary>
+    Partly,
 }
 
 /// <summary>The third parties that a node pings to find out whether it can serve clients. It is a stored
@@ -23,7 +26,11 @@ public enum Reach
 /// <param name="Known">The addresses that last answered.</param>
 /// <param name="Answers">True if they still do.</param>
 /// <param name="Peers">The other nodes that were running then. It is empty once no node reaches the addresses.</param>
-public sealed record ThirdPartyReport(string[] Own, string[] Known, bool Answers, string[] Peers)
+/// <param name="Steady">An address that has answered a whole burst of pings. Many routers limit their rate, so only
+/// such a one can show that packets are lost.</param>
+/// <param name="LosesPings">True if that address showed so while the node was also losing packets to a peer.</param>
+public sealed record ThirdPartyReport(
+    string[] Own, string[] Known, bool Answers, string[] Peers, string? Steady = null, bool LosesPings = false)
 {
     /// <summary>The name of the node attribute.</summary>
     public const string Attribute = "#third-parties";

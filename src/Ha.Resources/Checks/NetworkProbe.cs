@@ -94,14 +94,16 @@ internal static class NetworkProbe
 
     /// <summary>Returns whether a host answers one of two ICMP echo requests, each within the timeout.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
-    public static async Task<bool> AnswersPing(IPAddress address, TimeSpan timeout, CancellationToken cancel)
+    public static async Task<bool> AnswersPing(IPAddress address, TimeSpan timeout, CancellationToken cancel) =>
+        await AnswersOnePing(address, timeout, cancel) || await AnswersOnePing(address, timeout, cancel);
+
+    /// <summary>Like <see cref="AnswersPing"/>, with a single request.</summary>
+    public static async Task<bool> AnswersOnePing(IPAddress address, TimeSpan timeout, CancellationToken cancel)
     {
         using var ping = new Ping();
-        async Task<bool> Answers() => (await ping.SendPingAsync(address, timeout, cancellationToken: cancel))
-            .Status == IPStatus.Success;
         try
         {
-            return await Answers() || await Answers();
+            return (await ping.SendPingAsync(address, timeout, cancellationToken: cancel)).Status == IPStatus.Success;
         }
         catch (Exception e) when (e is PingException or PlatformNotSupportedException)
         {

@@ -62,6 +62,19 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         && await NetworkProbe.AnswersPing(host, s_pingTimeout, CancellationToken.None));
 
     /// <inheritdoc/>
+    public Task<int> CountAnswers(string address, int pings) => Task.Run(async () =>
+    {
+        var answers = new List<Task<bool>>();
+        while (answers.Count < pings && IPAddress.TryParse(address, out var host))
+        {
+            answers.Add(NetworkProbe.AnswersOnePing(host, s_pingTimeout, CancellationToken.None));
+            await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
+        }
+
+        return (await Task.WhenAll(answers)).Count(isAnswered => isAnswered);
+    });
+
+    /// <inheritdoc/>
     public Task<ClientActivity> Watch(IPEndPoint service, ValueList<string> nodes) =>
         Task.Run(() => ServiceCapture.Run(service, nodes, InterfaceOf(service.Address)));
 

@@ -40,6 +40,9 @@ public interface IHostNetwork
     /// <param name="isNeighbor">True if the answer must not come through a router.</param>
     Task<bool> Answers(string address, bool isNeighbor);
 
+    /// <summary>Sends a burst of pings to a host, and returns within a second how many it has answered.</summary>
+    Task<int> CountAnswers(string address, int pings);
+
     /// <summary>Watches the traffic of a service on this host for a few seconds.</summary>
     /// <param name="service">Its virtual IP and its port.</param>
     /// <param name="nodes">The addresses that are no clients.</param>

@@ -24,6 +24,9 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
         return answers;
     }
 
+    public async Task<int> CountAnswers(string address, int pings) =>
+        await Answers(address, isNeighbor: true) ? pings * (100 - host.LostPingPercent) / 100 : 0;
+
     public virtual Task<ClientActivity> Watch(IPEndPoint service, ValueList<string> nodes) =>
         Task.FromResult(new ClientActivity());
 

@@ -49,6 +49,15 @@ internal static class CanceledJobs
 
         step[target] = step[target] with { UnknownResult = new UnknownResult(job, step.Now - job.AgentBeganAt) };
         ReportImminent(step, job, FenceRaceRules.TimeToFence(step.View, target), succeededAt: 0, device: "");
+        if (job.IsForEpoch)
+        {
+            // The log has no such request, and without this event a reset would look like a fault of the hardware.
+            step.Effects.Add(new FencerEffect.ReportUnlogged(job.Record with
+            {
+                State = FencingState.Failed, CompletedAt = step.ClusterTime,
+                Error = $"it was canceled while the fence agent was running, so the device may still have reset {target}",
+            }));
+        }
     }
 
     /// <summary>Returns how long a new job waits for its target to boot after a late reset, or null.</summary>

@@ -80,8 +80,8 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
                 break;
             case FencerEffect.AskThirdParties ask:
                 Context.Run(
-                    () => ThirdParties.AnyAnswers(ports.Network!, ask.Cib, ask.Addresses),
-                    answers => new FencerInput.ThirdPartiesAnswered(answers ? Reach.Yes : Reach.No),
+                    () => ThirdParties.Ask(ports.Network!, ask.Cib, ports.Config.Self, ask.Addresses),
+                    reach => new FencerInput.ThirdPartiesAnswered(reach),
                     _ => new FencerInput.ThirdPartiesAnswered(Reach.Unknown));
                 break;
             case FencerEffect.StopEverything stop:

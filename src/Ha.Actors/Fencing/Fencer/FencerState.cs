@@ -20,6 +20,9 @@ internal sealed record FencerState
     /// <summary>True while the fencing of <see cref="Needed"/> waits for the third parties to answer.</summary>
     public bool IsAskingThirdParties { get; init; }
 
+    /// <summary>When a node without fencing first and last missed its third parties, since it lost its peer.</summary>
+    public (TimeSpan First, TimeSpan Last)? CutOff { get; init; }
+
     /// <summary>The results that are not in the log yet, by request ID. Invariant: a request listed here is not
     /// executed again.</summary>
     public ValueMap<CibChange.RecordFencing> Results { get; init; }

@@ -171,8 +171,8 @@ internal static class FencingJobs
     {
         { WaitedForBoot: true } => "because that node was already fenced a moment ago and may still be booting",
         { IsBackup: true } => "because another node fences it first. This node takes over if that fails",
-        { IsCutOff: true } => "because this node gets no answer from "
-            + $"{string.Join(" or ", ThirdPartyRules.ForRace(step.Cib, step.Self))} either, so the fault is probably on this node",
+        { IsCutOff: true } => "because its pings get no answer, or only some, from "
+            + $"{string.Join(" or ", ThirdPartyRules.ForRace(step.Cib, step.Self))}, so the fault is probably on this node",
         { IsInRace: false } => "because of priority-fencing-delay",
         _ when FenceRaceRules.Loses(step.Cib, step.Self, job.Target) =>
             "so that the two nodes do not fence each other at the same time. "

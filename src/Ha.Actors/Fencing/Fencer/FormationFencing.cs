@@ -65,7 +65,7 @@ internal static class FormationFencing
         var hasLostQuorum = step.View.Epoch is EpochState.Inactive { IsQuorate: false };
         if (step.View.IsActive || hasLostQuorum)
         {
-            step.State = step.State with { Needed = [] };
+            step.State = step.State with { Needed = [], CutOff = null };
             Cancel(step, _ => true);
             return;
         }
@@ -144,7 +144,7 @@ internal static class FormationFencing
         var hasCarrier = reach != Reach.Unknown || step.Context.HasCarrier();
         var delay = priorityDelay
             ?? (offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, hasCarrier));
-        var isCutOff = reach == Reach.No && offBy.Length == 0;
+        var isCutOff = reach is Reach.No or Reach.Partly && offBy.Length == 0;
         delay += isCutOff ? FenceRaceRules.CutOffDelay(view, target) : TimeSpan.Zero;
         var job = new FencingJob(NewJobId(step), request, IsForEpoch: true, Plan(step, request, offBy))
         {

@@ -46,16 +46,39 @@ internal static class ConditionCommands
         var flags = new ChangeFlags();
         var command = new Command(verb, description) { key };
         flags.AddTo(command);
-        command.SetAction((parsed, cancel) =>
+        command.SetAction(async (parsed, cancel) =>
         {
             var (wanted, seen) = (new Acknowledgment(parsed.GetRequiredValue(key)), Configuration.Empty);
-            return ChangeRun.Submit(
+            await (isAck ? AwaitRecord(CommandRoot.InvocationOf(parsed), wanted.Key, cancel) : Task.CompletedTask);
+            return await ChangeRun.Submit(
                 parsed, flags, cancel, named: null,
                 cib => isAck ? WhyNotAcknowledgeable(cib.Configuration, wanted.Key)
                     : WhyNotKnown(seen = cib.Configuration, wanted),
                 (reason, _) => isAck ? wanted.Store(reason) : wanted.Remove(seen, reason));
         });
         return command;
+    }
+
+    // The status shows a warning, and suggests this command, before the cluster has recorded it.
+    private static async Task AwaitRecord(Invocation call, string key, CancellationToken cancel)
+    {
+        using var client = call.Connect();
+        for (var second = 0; second < 2 * ConditionMachine.WarningDelaySeconds; second++)
+        {
+            var status = (await client.Get("v1/status", ReplyJson.Default.StatusReply, cancel)).Value;
+            if (status?.Conditions?.FirstOrDefault(one => one.Key == key)
+                is not { Since: null, Cause: null, Severity: Verdict.Warning })
+            {
+                return;
+            }
+
+            if (second == 0)
+            {
+                call.Note($"Waiting up to {ConditionMachine.WarningDelaySeconds} s until the cluster has recorded {key}.");
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancel);
+        }
     }
 
     private static string? WhyNotAcknowledgeable(Configuration configuration, string key) =>
