@@ -76,7 +76,7 @@ internal static class Renames
             yield return $"{id} is unmanaged or in maintenance mode, but the cluster will still stop it immediately, because this change removes it from the configuration.";
         }
 
-        foreach (var warning in DatabaseRecords.Warnings(cib, set.Configuration))
+        foreach (var warning in DatabaseRecords.Warnings(cib, set.Configuration).Concat(HandoverNotes.Of(after)))
         {
             yield return warning;
         }

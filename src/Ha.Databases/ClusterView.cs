@@ -65,6 +65,9 @@ public sealed record ClusterView(
     /// confirmed that the rest is off. The rest may have committed later records.</summary>
     public bool MayBeOutdated { get; init; }
 
+    /// <summary>True if a lost node is not fenced, and so may have committed later records by itself.</summary>
+    public bool IsUnfenced { get; init; }
+
     /// <summary>True if the record names this node as the primary.</summary>
     public bool IsLastPrimary => Record?.Primary == Self;
 

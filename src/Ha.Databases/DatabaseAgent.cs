@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -10,14 +11,17 @@ namespace Ha.Databases;
 /// <typeparam name="TSettings">The parsed resource parameters.</typeparam>
 /// <typeparam name="TAdapter">The adapter for this kind of database.</typeparam>
 /// <param name="metadata">The agent's metadata.</param>
+/// <param name="timing">The parameters that a running server cannot take.</param>
 internal abstract class DatabaseAgent<TSettings, TAdapter>(
-    IClusterFacts facts, TimeProvider time, Action<string> log, AgentMetadata metadata) : IResourceAgents, IDisposable
+    IClusterFacts facts, TimeProvider time, Action<string> log, AgentMetadata metadata, ParameterTiming timing)
+    : IResourceAgents, IDisposable
     where TSettings : class
     where TAdapter : class, IDatabaseAdapter
 {
     private readonly ValueList<string>? _restartParameters = ReloadSupport.RestartParametersOf(metadata);
     private readonly Lock _gate = new();
     private readonly Dictionary<string, DatabaseInstance> _instances = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ParameterChanges> _parameters = new(StringComparer.Ordinal);
 
     /// <summary>Called with a resource's ID when its server process exits, so that a monitor runs
     /// immediately.</summary>
@@ -74,8 +78,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
             OperationName.Demote => await instance.Demote(request.Timeout),
             OperationName.Monitor => await instance.Monitor(request.Interval == TimeSpan.Zero, cancel),
 
-            // TryFind has already passed the new settings to the adapter.
-            OperationName.ReloadAgent => (OcfExit.Ok, ""),
+            OperationName.ReloadAgent => await Reload(instance, cancel),
             "validate-all" => await instance.Adapter.CheckInstalled(cancel) is { Length: > 0 } absent
                 ? (OcfExit.NotInstalled, absent) : (OcfExit.Ok, ""),
             _ => (OcfExit.Unimplemented, $"{metadata.Agent} does not support the action {SafeText.Of(request.Action)}"),
@@ -88,14 +91,22 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
             return (OcfExit.Ok, "");
         }
 
-        var (settings, error) = Read(request.Parameters);
+        var id = InstanceId.ResourceOf(request.ResourceId);
+        var parameters = ParametersOf(id);
+        if (request.Action == OperationName.ReloadAgent && Known(id) is { Role: not ServerRole.Stopped }
+            && await parameters.Change(request.Parameters, IsSame, cancel) is [_, ..] unrecorded)
+        {
+            return (OcfExit.Failed, unrecorded);
+        }
+
+        parameters.Wanted = request.Parameters;
+        var (settings, error) = Read(parameters.InEffect);
         if (settings is null)
         {
             return request.Action == OperationName.Stop ? await StopKnown(request) : (OcfExit.Misconfigured, error);
         }
 
-        if (!TryFind(InstanceId.ResourceOf(request.ResourceId), settings, request.Action == OperationName.Monitor,
-            out var instance, out var missing))
+        if (!TryFind(id, settings, request.Action == OperationName.Monitor, out var instance, out var missing))
         {
             return (OcfExit.NotInstalled, missing);
         }
@@ -104,6 +115,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         {
             instance.Adapter.Server.Parameters = CommonParameters.Read(request.Parameters);
             instance.Adapter.Server.RestartTimeout = request.RestartTimeout;
+            instance.Adapter.Server.IsHandedOver = request.Meta.ContainsKey(AgentRequest.PreviousAgent);
             return await Operate(instance, request, cancel);
         }
         catch (Exception e) when (instance.IsExpected(e))
@@ -114,16 +126,37 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
 
     // A failed stop would fence the node. No server was started with invalid parameters, but one that was started with
     // earlier ones may still be running.
-    private async Task<(int Code, string Reason)> StopKnown(AgentRequest request)
+    private async Task<(int Code, string Reason)> StopKnown(AgentRequest request) =>
+        Known(InstanceId.ResourceOf(request.ResourceId)) is { } known ? await known.Stop(request.Timeout)
+            : (OcfExit.Ok, "");
+
+    // TryFind has already passed the new settings to the adapter.
+    private static async Task<(int Code, string Reason)> Reload(DatabaseInstance instance, CancellationToken cancel)
     {
-        DatabaseInstance? known;
+        await instance.CheckParameters(cancel);
+        return (OcfExit.Ok, "");
+    }
+
+    private DatabaseInstance? Known(string id)
+    {
         lock (_gate)
         {
-            known = _instances.GetValueOrDefault(InstanceId.ResourceOf(request.ResourceId));
+            return _instances.GetValueOrDefault(id);
         }
-
-        return known is null ? (OcfExit.Ok, "") : await known.Stop(request.Timeout);
     }
+
+    private bool IsSame(ValueMap<string> one, ValueMap<string> other) =>
+        Equals(Read(one).Settings, Read(other).Settings);
+
+    private ParameterChanges ParametersOf(string id) => _parameters.GetOrAdd(id, _ => new ParameterChanges(
+        new InstanceFacts(facts, id, metadata.Agent.Type), time, timing,
+        values =>
+        {
+            if (Read(values).Settings is { } settings && Known(id) is { } instance)
+            {
+                TryUpdateSettings((TAdapter)instance.Adapter, settings);
+            }
+        }));
 
     private bool TryFind(
         string id, TSettings settings, bool isOften, [NotNullWhen(true)] out DatabaseInstance? instance,
@@ -153,7 +186,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
             var context = new ServerContext(
                 account, new InstanceFacts(facts, id, metadata.Agent.Type), time, text => log($"{id}: {text}"));
             _instances[id] = instance = new DatabaseInstance(
-                CreateAdapter(settings, context), () => ServerEnded?.Invoke(id));
+                CreateAdapter(settings, context), ParametersOf(id), () => ServerEnded?.Invoke(id));
             return true;
         }
     }

@@ -148,7 +148,7 @@ internal sealed partial class DatabaseInstance
         }
 
         var cluster = ignoresPause ? View() with { IsPaused = false } : View();
-        var server = DatabaseMachine.Qualify(_checks.AddTo(observed), cluster);
+        var server = DatabaseMachine.Qualify(await WithParameters(_checks.AddTo(observed), cancel), cluster);
         if (cluster is { IsPrimaryUp: true, IsLastPrimary: false, IsPaused: false }
             && (server.NeedsFirstCopy || server.Divergence is not null
                 || cluster.Request == DatabaseNames.RecloneRequest))
@@ -237,12 +237,12 @@ internal sealed partial class DatabaseInstance
                 await Adapter.Follow(cancel);
                 break;
             case DatabaseAction.Launch:
-                var error = await Adapter.Launch(cancel);
+                var error = await LaunchWithParameters(cancel);
                 _state = DatabaseMachine.Finish(_state, decision, new RepairResult(error), Now);
                 break;
             case DatabaseAction.FallBack:
                 _server.Log($"returning to the last settings with which the server started, because {decision.Problem}");
-                Adapter.FallBack(decision.Problem);
+                await FallBack(decision.Problem, cancel);
                 _state = DatabaseMachine.Finish(_state, decision, RepairResult.Done, Now);
                 break;
             case DatabaseAction.Rewind or DatabaseAction.Clone or DatabaseAction.Restart:
@@ -277,7 +277,7 @@ internal sealed partial class DatabaseInstance
     // The record promises nothing at first. The primary strengthens it as its standbys connect.
     private async Task AdoptRunning(DataReport own, CancellationToken cancel)
     {
-        var record = new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position);
+        var record = Adapter.Adopt(new SyncRecord(1, own.SystemId, own.Node, [], Needed: 0, own.Position));
         var error = _facts.AcceptedLoss is null ? "" : await MarkUnchecked(own, _facts.Cluster.Nodes, cancel);
         if (error.Length == 0 && (await _facts.CommitRecord(null, record, cancel)).Length == 0)
         {
@@ -421,8 +421,11 @@ internal sealed partial class DatabaseInstance
             decision.DropsRequest ? _facts.Publish(DatabaseNames.Request, null, cancel) : Task.CompletedTask);
     }
 
+    // The problem is normally the result of a monitor, and none runs in maintenance mode.
     private string NoteOf(DatabaseDecision decision, string warning) => string.Join(
-        "; ", decision.Notes.Prepend(warning).Prepend(_awaitsMonitor ? decision.Problem : "").Where(note => note.Length > 0));
+        "; ",
+        decision.Notes.Prepend(warning).Prepend(_awaitsMonitor || decision.IsPaused ? decision.Problem : "")
+            .Where(note => note.Length > 0).Distinct());
 
     private Task PublishService(DatabaseDecision decision, string restart, CancellationToken cancel) => Task.WhenAll(
         _facts.PublishReadable(decision.IsReadable, cancel),

@@ -28,6 +28,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     private readonly ServerLock _serverLock = new();
     private readonly ServerInspection _checks;
     private readonly SwitchoverSteps _switchover;
+    private readonly ParameterChanges _parameters;
     private readonly Action _ended;
     private readonly long _origin;
 
@@ -60,8 +61,9 @@ internal sealed partial class DatabaseInstance : IDisposable
 
     /// <summary>Creates the instance and starts its reconcile loop.</summary>
     /// <param name="ended">Called when the server exits or fails, so that a monitor runs immediately.</param>
-    public DatabaseInstance(IDatabaseAdapter adapter, Action ended)
+    public DatabaseInstance(IDatabaseAdapter adapter, ParameterChanges parameters, Action ended)
     {
+        _parameters = parameters;
         (Adapter, _server, _facts, _ended) = (adapter, adapter.Server, adapter.Server.Facts, ended);
         _origin = _server.Time.GetTimestamp();
         (_checks, _switchover) = (new ServerInspection(adapter, IsExpected), new SwitchoverSteps(adapter));

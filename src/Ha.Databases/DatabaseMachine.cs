@@ -244,6 +244,13 @@ public static class DatabaseMachine
             return decision;
         }
 
+        if (server.IsInherited)
+        {
+            return ChangeRules.MayRestartInherited(cluster, now - state.RoleSince)
+                ? new DatabaseDecision(DatabaseAction.Restart, "the server is restarting with the options that a replica needs")
+                : new DatabaseDecision(DatabaseAction.Wait, "the previous agent has started this replica, which waits for its turn to restart");
+        }
+
         return server.Divergence is { } divergence ? RepairRules.Repair(policy, state, cluster, server, divergence, now)
             : server is { Phase: ServerPhase.Down, WaitReason: { Length: > 0 } reason }
                 ? new DatabaseDecision(DatabaseAction.Wait, reason)

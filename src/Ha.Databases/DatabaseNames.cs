@@ -44,6 +44,12 @@ public static class DatabaseNames
     /// <summary>Cluster option: the name of a MariaDB or MySQL primary, and the digests of its tables.</summary>
     public const string Tables = "tables";
 
+    /// <summary>Cluster option: the <see cref="PendingParameter"/>s of all nodes.</summary>
+    public const string Parameters = "parameters";
+
+    /// <summary>Cluster option: the name of a Redis primary, and its promotion while a replica is connected.</summary>
+    public const string Connected = "connected";
+
     /// <summary>Node attribute: the server's <see cref="ChangeResult"/>.</summary>
     public const string Change = "change";
 
@@ -120,7 +126,7 @@ public static class DatabaseNames
     /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>. An option that
     /// release 1.0 lacks has the prefix by which that release knows it as internal.</summary>
     public static string Of(string agentType, string word, string resource) =>
-        $"{(word is Absent or Tables ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
+        $"{(word is Absent or Tables or Parameters or Connected ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
 
     /// <summary>True for an option that only mirrors a server's state, so that its changes are no events.</summary>
     public static bool IsObservation(string option) =>

@@ -34,6 +34,9 @@ internal abstract class DatabaseServer(ServerContext context, string data, strin
 
     public CommonParameters Parameters { get; set; } = new();
 
+    /// <summary>True if another agent has started the server, and handed it to this one.</summary>
+    public bool IsHandedOver { get; set; }
+
     /// <summary>See <see cref="AgentRequest.RestartTimeout"/>.</summary>
     public Action? RestartTimeout { get; set; }
 

@@ -101,6 +101,9 @@ internal interface IDatabaseAdapter
     /// <see cref="KeptData"/>).</summary>
     Task<RepairResult> Clone(string keptName, CancellationToken cancel);
 
+    /// <summary>Prepares a running primary for its first record, and returns that record.</summary>
+    SyncRecord Adopt(SyncRecord record) => record;
+
     /// <summary>Maintains the synchronous standbys of a primary. Returns warnings for the administrator.</summary>
     Task<string> Lead(CancellationToken cancel);
 

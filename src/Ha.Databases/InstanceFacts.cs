@@ -217,6 +217,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
                 .Where(one => one.Text is not null).Select(one => (one.Node, ChangeResult.Parse(one.Text!)))
                 .ToValueList(),
             Accepted = AcceptedLoss,
+            IsUnfenced = BooleanText.IsTrue(facts.Option(UnfencedPair.Option)),
             MayBeOutdated = Option(DatabaseNames.Outdated) == record?.Serial.ToString(CultureInfo.InvariantCulture),
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,
             UncheckedAfter = UncheckedAfter,

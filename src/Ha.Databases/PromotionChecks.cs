@@ -277,8 +277,15 @@ public static class PromotionChecks
                     + $"Reports from {voters.Count} of {record.SyncStandbys.Count} are enough to be sure that this node has every synchronously replicated commit")
             {
                 MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
+                Unchecked = MayHaveGoneOnAlone(view, record) ? [record.Primary] : [],
             };
     }
+
+    // This node cannot tell a split from the primary's failure, and in a split the primary stops waiting for it. A
+    // rewind would discard those commits. The data of a volatile server is kept anyway.
+    private static bool MayHaveGoneOnAlone(PromotionView view, SyncRecord record) =>
+        view is { Cluster.IsUnfenced: true, Policy: { MayWriteAlone: true, IsVolatile: false } }
+        && !view.Cluster.Members.Contains(record.Primary);
 
     private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, string orAccept)
     {

@@ -126,6 +126,9 @@ public sealed record ServerView(ServerPhase Phase)
     /// <summary>Why the server needs a restart; empty if it does not.</summary>
     public string RestartReason { get; init; } = "";
 
+    /// <summary>True if another agent has started the server, without the options that a replica needs.</summary>
+    public bool IsInherited { get; init; }
+
     /// <summary>Why a replica makes no progress until it is restarted; empty if a restart would not help.</summary>
     public string WhyStuck { get; init; } = "";
 

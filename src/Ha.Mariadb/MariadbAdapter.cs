@@ -109,8 +109,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
                 && !title.Contains(MariadbPrograms.PidFile, StringComparison.Ordinal) ? ForeignServerError : "");
         }
 
-        var isPrimary = !status.IsReadOnly && _server.Facts.Record?.Primary == _server.Facts.Cluster.Self;
-        return (isPrimary ? ServerRole.Primary : ServerRole.Standby, status.IsOurs ? "" : ForeignServerError);
+        var isOurs = status.IsOurs || await _server.Inherited.TryAccept(status, cancel);
+        var isPrimary = !status.IsReadOnly && (_server.Facts.Record is { } record
+            ? record.Primary == _server.Facts.Cluster.Self
+            : _server.Inherited.IsRunning && status.Source is null or { Receiving: "No" });
+        return (isPrimary ? ServerRole.Primary : ServerRole.Standby, isOurs ? "" : ForeignServerError);
     }
 
     /// <inheritdoc/>
@@ -163,6 +166,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         var status = isRunning ? await _server.QueryStatus(cancel) : null;
         await UnloggedWrites.Check(_server, status, cancel);
         var mayChange = !_server.Facts.IsPaused;
+        if (mayChange && _server.Inherited.IsRunning)
+        {
+            _server.Inherited.EndSupervisor();
+        }
+
         status = status is null || !mayChange ? status : await _cloning.RestoreBinlogPosition(status, cancel);
         status = status is null || await _server.External.CheckRecovery(status, cancel) ? status : null;
         if (status is { IsOurs: true } && _server.External.MayBeginNewHistory && _server.Recovery.Problem.Length > 0)
@@ -239,7 +247,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             Position = view.Identity == 0 ? default : _server.PositionAt(status.Number),
             MissingData = isReplica ? MissingData : "",
             Failure = status.IsOurs ? "" : ForeignServerError,
-            Finding = isReplica ? null : _primaryLoop.ResetLog,
+            Finding = isReplica ? null : _primaryLoop.ResetLog ?? _primaryLoop.Blocked,
             SkipsReplicas = !isReplica && !status.IsReadOnly
                 && (!status.IsWaiting || MariadbDrifts.EndsWaiting(drifts)),
             IsComplete = !isReplica || (isComplete
@@ -253,7 +261,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             [
                 .. drifts, .. _accounts.Drifts(status), .. _follower.Errant.Drifts, .. isReplica ? [] : _events.Drifts,
             ],
-            RestartReason = _drifts.RestartReason,
+            IsInherited = _server.Inherited.IsRunning,
+            RestartReason = _server.Inherited.IsRunning ? "the previous agent has started the server" : _drifts.RestartReason,
             Settings = _drifts.Digests,
         };
         return running.WithWarnings(difference);
@@ -321,6 +330,9 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     }
 
     /// <inheritdoc/>
+    public SyncRecord Adopt(SyncRecord record) => _server.Inherited.Adopt(record);
+
+    /// <inheritdoc/>
     public async Task<string> Lead(CancellationToken cancel)
     {
         await _events.Lead(cancel);
@@ -374,7 +386,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public Task<StopOutcome> Demote(TimeSpan limit) => EndRole(() => _demotion.Demote(limit));
 
     /// <inheritdoc/>
-    public Task<StopOutcome> Stop(TimeSpan limit) => EndRole(() => _demotion.Stop(limit, _follower.Errant.IsDiverged));
+    public Task<StopOutcome> Stop(TimeSpan limit) => EndRole(async () =>
+    {
+        await _server.Inherited.BeforeStop();
+        return await _demotion.Stop(limit, _follower.Errant.IsDiverged);
+    });
 
     private async Task RecordContents(CancellationToken cancel)
     {
@@ -386,6 +402,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     private async Task<StopOutcome> EndRole(Func<Task<StopOutcome>> end)
     {
         var wasRunning = _server.Process.Find();
+        _server.Inherited.EndSupervisor();
         await UnloggedWrites.Check(_server, wasRunning ? _server.LastStatus : null, CancellationToken.None);
         var outcome = await end();
         if (wasRunning && outcome == StopOutcome.Clean)

@@ -9,7 +9,8 @@ namespace Ha.Mariadb;
 /// <summary>The <c>ha:mariadb</c> agent, which runs MariaDB or MySQL with semi-synchronous replication as a promotable
 /// clone. See <see cref="SyncStandbyMachine"/> for why no acknowledged transaction is lost.</summary>
 internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
-    : DatabaseAgent<MariadbSettings, MariadbAdapter>(facts, time, log, MariadbSettings.Metadata)
+    : DatabaseAgent<MariadbSettings, MariadbAdapter>(
+        facts, time, log, MariadbSettings.Metadata, MariadbSettings.Timing)
 {
     /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()

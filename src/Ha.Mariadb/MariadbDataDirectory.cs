@@ -273,6 +273,6 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
     private static partial Regex LogName();
 
     [GeneratedRegex(@"\A(#|ib_|ibdata|ibtmp|undo_?\d|aria_log|ddl_recovery|xtrabackup_|mariadb_backup_|(multi-)?master.*\.info\z"
-        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage|reached|running)\z|(.*\.)?ha-stamp\z|.*\.ib[du]\z)")]
+        + @"|relay-log.*\.info\z|(auto|mysqld-auto|backup-my)\.cnf\z|tc\.log\z|ha-(mark|lineage|reached|running|inherited)\z|(.*\.)?ha-stamp\z|.*\.ib[du]\z)")]
     private static partial Regex ServerFile();
 }

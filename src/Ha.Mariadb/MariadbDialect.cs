@@ -46,6 +46,13 @@ internal sealed class MariadbDialect : ServerDialect
     public override string StuckCommitSql =>
         "select concat('kill query id ', query_id) from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 3";
 
+    public override string LongWaitsSql =>
+        "select query_id from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time_ms >= 400";
+
+    // With relay_log_recovery, a start discards the relay log. The agent cannot read an encrypted one.
+    public override string IsRelayLogSyncedSql =>
+        "select concat(@@global.sync_relay_log = 1 and not @@global.relay_log_recovery and not @@global.encrypt_binlog)";
+
     public override string WaitFunction => "master_gtid_wait";
 
     protected override string ReplicationRights => "replication slave";

@@ -9,6 +9,9 @@ namespace Ha.Mariadb;
 /// standbys), serves data copies, and produces warnings for the administrator.</summary>
 internal sealed class MariadbPrimaryLoop(MariadbServer server)
 {
+    private const string UnprovenNote =
+        "a commit has stopped waiting for a replica without an acknowledgment, as after KILL QUERY. No replica is promoted until one has caught up";
+
     // With when_alone = go-on, commits stop waiting after this time without a replica. A reconnect takes less.
     private static readonly TimeSpan s_aloneAfter = TimeSpan.FromSeconds(2);
 
@@ -21,6 +24,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, long> _notAckingSince = new(StringComparer.Ordinal);
+    private readonly KilledCommits _killed = new(server);
     private IServerCopy? _copy;
     private long? _promotedAt;
     private long _point;
@@ -35,6 +39,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     public void Reset(bool isPromoted)
     {
         _notAckingSince.Clear();
+        _killed.Reset();
+        Blocked = null;
         _highestNumber = isPromoted ? 0 : null;
         (_stuck, _waitingSince, _hadCopyAt) = (null, null, server.Time.GetTimestamp());
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
@@ -76,6 +82,10 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         "the binary log was reset, so the replicas receive nothing and commits are blocked. Switch over with 'ha move', "
         + $"then rebuild the database on {server.Facts.Cluster.Self} with 'ha db reclone {server.Facts.Resource} {server.Facts.Cluster.Self}'");
 
+    /// <summary>Not null while commits wait for an absent replica although the record promises nothing. The cluster
+    /// could not conclude that by itself.</summary>
+    public Finding? Blocked { get; private set; }
+
     /// <summary>Runs one reconcile pass on the primary.</summary>
     /// <returns>Warnings for the administrator, or empty if there are none.</returns>
     public async Task<string> Reconcile(MariadbStatus status, CancellationToken cancel)
@@ -98,8 +108,14 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         var wasHolding = _copy.IsHoldingWrites;
         await _copy.Serve(CancellationToken.None);
         var view = ViewOf(record);
+        await _killed.Track(view, status.Dialect, cancel);
+        view = view with { UnprovenPoint = _killed.UnprovenPoint, IsProofOverdue = _killed.IsProofOverdue };
+        var isBlocked = record.Needed == 0 && status.IsWaiting && !view.HasCopy && !view.MayRunAlone
+            && !server.Settings.ContinuesWithoutReplicas;
+        Blocked = isBlocked ? new Finding(Finding.WritesBlocked, SyncStandbyMachine.BlockedNote) : null;
         var notes = (string[])
         [
+            view.IsProofOverdue && !server.Settings.ContinuesWithoutReplicas ? UnprovenNote : "",
             await SetWaiting(view, status, cancel),
             IsWithin(s_standbyChangeDelay) ? "" : await UpdateSyncStandbys(view with { WaitingSince = _waitingSince }, cancel),
             lineageError.Length > 0 ? "the primary's GTID set may be missing from the CIB. Replicas cannot connect without that set, which is used to check them for errant transactions. "
@@ -113,8 +129,10 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     // Commits wait for a replica unless the committed record says that they need not.
     private async Task<string> SetWaiting(SyncStandbyView view, MariadbStatus status, CancellationToken cancel)
     {
-        var mustWait = view.Record.Needed > 0 || view.HasCopy || !server.Settings.ContinuesWithoutReplicas
-            || (status.IsWaiting && !view.MayRunAlone);
+        // The replicas of an inherited primary restart before they can acknowledge, and its clients must not notice.
+        var isAdopting = server.Inherited.IsRunning && view.Record.SyncStandbys.IsEmpty;
+        var mustWait = view.Record.Needed > 0 || view.HasCopy
+            || (!isAdopting && (!server.Settings.ContinuesWithoutReplicas || (status.IsWaiting && !view.MayRunAlone)));
         _waitingSince = mustWait && status.IsWaiting ? _waitingSince ?? _point : null;
         if (mustWait == status.IsWaiting)
         {
@@ -125,6 +143,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         if (view.Record.Needed == 0)
         {
             server.Log(mustWait ? "semi-synchronous replication is on again, so commits wait for a replica"
+                : isAdopting ? "commits do not wait for a replica until the first one has restarted"
                 : "commits no longer wait for a replica, because no replica is connected and the resource parameter when_alone is go-on. A failover could lose the commits made from now on");
             return "";
         }

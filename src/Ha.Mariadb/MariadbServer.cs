@@ -32,7 +32,7 @@ internal sealed class MariadbServer : DatabaseServer
         : base(context, settings.Data, MariadbPrograms.ProcessNames)
     {
         (Lineage, External) = (new LineageAttributes(this), new ExternalFiles(this));
-        Recovery = new CrashRecovery(this);
+        (Recovery, Inherited) = (new CrashRecovery(this), new InheritedServer(this));
         UpdateSettings(settings);
     }
 
@@ -47,6 +47,8 @@ internal sealed class MariadbServer : DatabaseServer
     public ExternalFiles External { get; }
 
     public CrashRecovery Recovery { get; }
+
+    public InheritedServer Inherited { get; }
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
@@ -92,6 +94,7 @@ internal sealed class MariadbServer : DatabaseServer
             return null;
         }
 
+        status = !status.IsOurs && Inherited.IsRunning ? status with { IsOurs = true } : status;
         LastStatus = status;
         MarkReplied();
         return status;
@@ -237,13 +240,18 @@ internal sealed class MariadbServer : DatabaseServer
         };
     }
 
-    // The node from which unmanaged data replicated with GTIDs. It is ignored once the administrator has chosen this
-    // node's data.
+    // The node from which unmanaged data replicated with GTIDs, or from which an inherited server replicates in any
+    // way. It is ignored once the administrator has chosen this node's data.
     private string? FormerSource =>
-        DataDirectory.ConfiguredSource is { } host && Facts.AcceptedLoss?.Node != Facts.Cluster.Self
+        (Inherited.IsRunning ? InheritedSource : DataDirectory.ConfiguredSource) is { } host
+        && Facts.AcceptedLoss?.Node != Facts.Cluster.Self
         ? Facts.Cluster.Nodes.FirstOrDefault(node => node != Facts.Cluster.Self
             && (host == Facts.Cluster.AddressOf(node) || host == node || host.StartsWith($"{node}.", StringComparison.Ordinal)))
         : null;
+
+    // A former replica can still have the settings of that time.
+    private string? InheritedSource => LastStatus is { IsReadOnly: false, Source.Receiving: "No" }
+        ? null : DataDirectory.Source?.Host;
 
     /// <summary>Disconnects a running replica from its primary, so that it receives and acknowledges nothing more. The
     /// SQL thread keeps running, because stopping it would discard the relay log.</summary>

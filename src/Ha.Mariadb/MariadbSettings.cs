@@ -8,16 +8,20 @@ namespace Ha.Mariadb;
 /// <summary>The parsed parameters of an <c>ha:mariadb</c> resource.</summary>
 public sealed record MariadbSettings
 {
+    /// <summary>The parameters that a running server cannot take.</summary>
+    public static readonly ParameterTiming Timing =
+        new(AfterStop: ["datadir", "user", "port", "socket"], AtStart: ["binary", "config", "tls_ca"]);
+
     /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "mariadb"),
         ShortDescription = "MariaDB or MySQL with semi-synchronous replication, as a promotable clone",
-        Parameters =
+        Parameters = CommonParameters.With(
         [
             new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "binary", IsReloadable = true, ShortDescription = "The path of mariadbd or mysqld. Defaults to the path in the distribution's package" },
-            new AgentParameter { Name = "config", IsReloadable = true, ShortDescription = "The path of a configuration file that the server reads instead of its default configuration files" },
+            new AgentParameter { Name = "binary", ShortDescription = "The path of mariadbd or mysqld. Defaults to the path in the distribution's package" },
+            new AgentParameter { Name = "config", ShortDescription = "The path of a configuration file that the server reads instead of its default configuration files" },
             new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The system account that runs the server. The resource agent logs in as the database user of the same name" },
             new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "The server's Unix socket" },
@@ -25,34 +29,33 @@ public sealed record MariadbSettings
             new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password with which replicas log in to the primary" },
             new AgentParameter
             {
-                Name = "copy_port", IsReloadable = true, Type = "integer", Default = "4444",
+                Name = "copy_port", Type = "integer", Default = "4444",
                 ShortDescription = "The TCP port on which a node receives the primary's data when its replica is created or rebuilt",
             },
             new AgentParameter
             {
-                Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "none"],
+                Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "none"],
                 ShortDescription = "What happens to a replica that has diverged from the primary. With 'clone', it is rebuilt automatically from a copy of the primary's data. "
                     + "With 'none', it waits until you run 'ha db reclone'",
             },
             new AgentParameter
             {
-                Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s",
+                Name = "silence_timeout", Type = "second", Default = "5s",
                 ShortDescription = "The time after which an unresponsive server counts as failed",
             },
             new AgentParameter
             {
-                Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
+                Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
             },
             new AgentParameter
             {
-                Name = "max_lag", IsReloadable = true, Type = "second",
+                Name = "max_lag", Type = "second",
                 ShortDescription = "The replication lag, as a duration such as 10s, above which a replica fails the HTTP health check /replica. "
                     + "ha serves that check to load balancers if health.listen is set in node.conf. By default there is no limit",
             },
             new AgentParameter { Name = "tls_ca", ShortDescription = "A CA file. If set, replicas require TLS and verify the primary's certificate" },
-            .. CommonParameters.Metadata,
-        ],
+        ]),
         Actions =
         [
             new AgentAction { Name = "start", Timeout = TimeSpan.FromSeconds(60) },

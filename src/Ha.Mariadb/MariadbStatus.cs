@@ -12,7 +12,8 @@ namespace Ha.Mariadb;
 /// <param name="IsWaiting">True if semi-sync is enabled for the primary role, so that commits wait for a
 /// replica.</param>
 /// <param name="Source">The replica status; null if no replication source is configured.</param>
-/// <param name="IsOurs">True if the agent started the server, and so with the options that prevent data loss.</param>
+/// <param name="IsOurs">True if the agent started the server, and so with the options that prevent data loss, or
+/// if it is an <see cref="InheritedServer"/>.</param>
 /// <param name="Sets">The server's GTID sets; null for MariaDB, which has none.</param>
 internal sealed record MariadbStatus(
     ServerDialect Dialect, bool IsReadOnly, bool IsSealed, string Logged, string Applied, bool MayAcknowledge,

@@ -54,6 +54,12 @@ internal sealed class MysqlDialect : ServerDialect
 
     public override string? StuckCommitSql => null;
 
+    public override string LongWaitsSql =>
+        "select id from information_schema.processlist where state like 'Waiting for semi-sync ACK%' and time >= 1";
+
+    public override string IsRelayLogSyncedSql =>
+        "select concat(@@global.sync_relay_log = 1 and not @@global.relay_log_recovery)";
+
     public override string WaitFunction => "wait_for_executed_gtid_set";
 
     protected override string ReplicationRights => "replication slave, backup_admin";
@@ -109,7 +115,9 @@ internal sealed class MysqlDialect : ServerDialect
         // Values saved with SET PERSIST would otherwise override this command line.
         "--persisted-globals-load=OFF",
         "--skip-replica-start=1", "--log-replica-updates=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
-        "--binlog-error-action=ABORT_SERVER", "--binlog-order-commits=1", "--relay-log-recovery=1",
+        "--binlog-error-action=ABORT_SERVER", "--binlog-order-commits=1",
+        // Recovery discards the relay log at a start, which is only right if a power failure can have damaged it.
+        $"--relay-log-recovery={(ValueOf(configured, "sync-relay-log") == "1" ? 0 : 1)}",
         $"--replica-parallel-workers={ThreadsOf(ValueOf(configured, "replica-parallel-workers"))}",
         // MySQL 9.5 has removed this option.
         "--loose-replica-parallel-type=LOGICAL_CLOCK", "--replica-preserve-commit-order=1", "--replica-net-timeout=10",

@@ -23,7 +23,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
     private int _process;
     private Task<Found>? _search;
 
-    // The highest transaction of domain 0 that the relay log of the earlier run has begun; null if that is unknown.
+    // The number of the last transaction of domain 0 that begins in the earlier run's relay log; null if unknown.
     private ulong? _highest;
 
     /// <param name="Next">Where the next transaction to apply is; null if there is none.</param>
@@ -64,6 +64,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
 
         if (!IsActive)
         {
+            await (status.Sets is null ? Task.CompletedTask : ContinueMysql(status, cancel));
             _synced.Track(status);
             return false;
         }
@@ -88,6 +89,25 @@ internal sealed class RelayLogRecovery(MariadbServer server)
         server.Facts is { Record: { } record, IsPrimaryUp: false, AcceptedLoss: null or { Node: null } }
         && record.Primary != server.Facts.Cluster.Self && server.DataDirectory.Marker is { } marker
         && (marker.Identity, marker.Era) == (record.SystemId, record.Reached.Timeline);
+
+    // MySQL keeps its relay log, and at a start it reports the whole transactions in it as received.
+    private async Task ContinueMysql(MariadbStatus status, CancellationToken cancel)
+    {
+        if (!IsWanted || server.IsComplete || status is not { IsOurs: true, Source: { Receiving: "No" } source }
+            || source.ApplyError.Number != 0 || !await _synced.HasSurvived())
+        {
+            return;
+        }
+
+        if (source.Applying == "No")
+        {
+            await server.Control(sql => server.StartSql(sql, "sql_thread"), cancel);
+            return;
+        }
+
+        _highest = status.Number;
+        await MarkIfComplete(status.AppliedNumber, hasReadAll: false);
+    }
 
     private static IEnumerable<(long Offset, uint Domain, ulong Number)> Transactions(Stream log)
     {

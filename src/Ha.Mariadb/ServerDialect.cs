@@ -65,6 +65,14 @@ internal abstract partial class ServerDialect
     /// write always reaches the binlog, so that its acknowledgment releases them.</summary>
     public abstract string? StuckCommitSql { get; }
 
+    /// <summary>A query that identifies each commit whose statement has been running for a while, and now waits for a
+    /// semi-sync acknowledgment.</summary>
+    public abstract string LongWaitsSql { get; }
+
+    /// <summary>A query that returns 1 if a replica's relay log is synced before each acknowledgment, and can be
+    /// applied after a restart.</summary>
+    public abstract string IsRelayLogSyncedSql { get; }
+
     /// <summary>The SQL function that waits until a GTID position is applied, and returns 0 on success.</summary>
     public abstract string WaitFunction { get; }
 

@@ -29,6 +29,17 @@ public sealed record SyncStandbyView(string Self, SyncRecord Record, long Point,
     /// while they do not wait.</summary>
     public long? WaitingSince { get; init; }
 
+    /// <summary>The number of the first sync point after a commit that may have been confirmed without a replica; null
+    /// if a standby is known to have all such commits.</summary>
+    public long? UnprovenPoint { get; init; }
+
+    /// <summary>True if a connected standby would have reached the <see cref="UnprovenPoint"/> by now.</summary>
+    public bool IsProofOverdue { get; init; }
+
+    /// <summary>True if a synchronous standby that acknowledges commits has reached a sync point.</summary>
+    public bool HasReached(long point) => Others.Any(one => one is { IsFollowing: true, NotAckingSince: null }
+        && one.ReachedPoint >= point && Record.SyncStandbys.Contains(one.Node));
+
     /// <summary>True if a synchronous standby is connected and acknowledges commits.</summary>
     public bool HasCopy => Others.Any(
         one => one is { IsFollowing: true, NotAckingSince: null } && Record.SyncStandbys.Contains(one.Node));
@@ -60,11 +71,21 @@ public abstract record SyncStandbyStep
 /// standby.</remarks>
 public static class SyncStandbyMachine
 {
+    /// <summary>The warning of a primary whose commits wait in vain.</summary>
+    public const string BlockedNote =
+        "commits are blocked, because no synchronous replica is connected. The commits complete when a replica has connected and caught up";
+
     /// <summary>Returns the primary's next step.</summary>
     public static SyncStandbyStep Next(SyncStandbyView view)
     {
         var record = view.Record;
         var wanted = view.Others.Where(one => one.IsFollowing).Select(one => one.RequiredPoint).DefaultIfEmpty().Max();
+        if (view.IsProofOverdue && record.Needed > 0)
+        {
+            return Write(record with { Needed = 0 }, record.SyncStandbys);
+        }
+
+        wanted = Math.Max(wanted, view.UnprovenPoint ?? 0);
         if (wanted > view.Point)
         {
             return new SyncStandbyStep.NewPoint(wanted);
@@ -143,17 +164,14 @@ public static class SyncStandbyMachine
             return view is { MayRunAlone: true, HasCopy: false } ? Write(record with { Needed = 0 }, []) : null;
         }
 
-        return view.WaitingSince is not { } since || !view.HasCopy ? null
+        return view.WaitingSince is not { } since || !view.HasCopy || view.UnprovenPoint is not null ? null
             : since >= view.Point ? new SyncStandbyStep.NewPoint(view.Point + 1)
-            : view.Others.Any(one => one is { IsFollowing: true, NotAckingSince: null } && one.ReachedPoint > since
-                && record.SyncStandbys.Contains(one.Node))
-                ? Write(record with { Needed = 1 }, record.SyncStandbys) : null;
+            : view.HasReached(since + 1) ? Write(record with { Needed = 1 }, record.SyncStandbys) : null;
     }
 
     private static SyncStandbyStep.Commit Write(SyncRecord record, IEnumerable<string> voters) =>
         new(record with { Serial = record.Serial + 1, SyncStandbys = SyncRecord.Sorted(voters) });
 
     private static string NoteOf(SyncStandbyView view) =>
-        view.HasCopy || (view.Record.Needed == 0 && view.WaitingSince is null) ? ""
-            : "commits are blocked, because no synchronous replica is connected. The commits complete when a replica has connected and caught up";
+        view.HasCopy || (view.Record.Needed == 0 && view.WaitingSince is null) ? "" : BlockedNote;
 }

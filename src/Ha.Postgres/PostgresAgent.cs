@@ -10,7 +10,8 @@ namespace Ha.Postgres;
 /// acknowledged transaction is lost as long as commits wait for synchronous standbys; see
 /// <see cref="SyncRecord"/>.</summary>
 internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
-    : DatabaseAgent<PostgresSettings, PostgresAdapter>(facts, time, log, PostgresSettings.Metadata)
+    : DatabaseAgent<PostgresSettings, PostgresAdapter>(
+        facts, time, log, PostgresSettings.Metadata, PostgresSettings.Timing)
 {
     /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()

@@ -281,7 +281,7 @@ internal sealed class PostgresServer : DatabaseServer
     public void SetPrimary(string? address, params IReadOnlyList<(string Name, string? Value)> more)
     {
         DataDirectory.WritePasswordFile();
-        var name = Site.IsFollowing ? $"site:{Facts.Cluster.Self}" : Facts.Cluster.Self;
+        var name = Site.IsFollowing ? UpstreamProbe.NamePrefix + Facts.Cluster.Self : Facts.Cluster.Self;
         Configure([.. ServerConfiguration.StandbySettings(
             DataDirectory.Settings, Settings, name, address is not null && MayStream ? address : null),
             .. more]);

@@ -13,73 +13,76 @@ public readonly record struct TlsOptions(
 /// <summary>The parsed parameters of an <c>ha:postgresql</c> resource.</summary>
 public sealed record PostgresSettings
 {
+    /// <summary>The parameters that a running server cannot take.</summary>
+    public static readonly ParameterTiming Timing =
+        new(AfterStop: ["pgdata", "user", "port", "socket_folder"], AtStart: ["bindir", "config"]);
+
     /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "postgresql"),
         ShortDescription = "PostgreSQL with streaming replication, as a promotable clone",
-        Parameters =
+        Parameters = CommonParameters.With(
         [
             new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "bindir", IsReloadable = true, ShortDescription = "The directory of the PostgreSQL binaries, if it is not the Debian or Red Hat default" },
-            new AgentParameter { Name = "config", IsReloadable = true, ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
+            new AgentParameter { Name = "bindir", ShortDescription = "The directory of the PostgreSQL binaries, if it is not the Debian or Red Hat default" },
+            new AgentParameter { Name = "config", ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
             new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "The system account that runs the server, which is also the database superuser" },
             new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "The server's port" },
             new AgentParameter { Name = "socket_folder", Default = "/var/run/postgresql", ShortDescription = "The directory of the server's Unix socket" },
-            new AgentParameter { Name = "replication_user", IsReloadable = true, Default = "replicator", ShortDescription = "The role that standbys connect as" },
+            new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The role that standbys connect as" },
             new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password of the role that standbys connect as (replication_user)" },
             new AgentParameter
             {
-                Name = "synchronous", IsReloadable = true, Type = "select", Default = "quorum",
+                Name = "synchronous", Type = "select", Default = "quorum",
                 Words = ["quorum", "off"],
                 ShortDescription = "The replication mode. With 'quorum', commits wait for standbys. With 'off', they do not, "
                     + "and a standby is promoted after a failure only if max_loss (the amount of data that a failover may lose) is set",
             },
             new AgentParameter
             {
-                Name = "copies", IsReloadable = true, Type = "integer", Default = "1",
+                Name = "copies", Type = "integer", Default = "1",
                 ShortDescription = "The number of standbys that each commit waits for",
             },
             new AgentParameter
             {
-                Name = "when_alone", IsReloadable = true, Type = "select", Default = "wait", Words = ["wait", "go-on"],
+                Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
                 ShortDescription = "Whether commits block (wait) or continue (go-on) when too few standbys are connected",
             },
-            new AgentParameter { Name = "max_loss", IsReloadable = true, Type = "integer", ShortDescription = "The maximum amount of WAL, in bytes, that a failover may lose when commits do not wait for a standby" },
+            new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "The maximum amount of WAL, in bytes, that a failover may lose when commits do not wait for a standby" },
             new AgentParameter
             {
-                Name = "rejoin", IsReloadable = true, Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
+                Name = "rejoin", Type = "select", Default = "clone", Words = ["clone", "rewind", "none"],
                 ShortDescription = "How to repair a standby or former primary whose data has diverged from the primary's: 'clone' runs pg_rewind and, if that fails, "
                     + "copies the whole database again, 'rewind' only runs pg_rewind, 'none' waits until you run 'ha db reclone'",
             },
             new AgentParameter
             {
-                Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s",
+                Name = "silence_timeout", Type = "second", Default = "5s",
                 ShortDescription = "The time after which an unresponsive server counts as failed",
             },
             new AgentParameter
             {
-                Name = "drain_timeout", IsReloadable = true, Type = "second", Default = "1s",
+                Name = "drain_timeout", Type = "second", Default = "1s",
                 ShortDescription = "How long a primary that is shutting down waits for a stalled standby to receive the remaining WAL",
             },
             new AgentParameter
             {
-                Name = "max_lag", IsReloadable = true, Type = "second",
+                Name = "max_lag", Type = "second",
                 ShortDescription = "The replication lag, as a duration such as 10s, above which a standby fails the HTTP health check /replica, "
                     + "which ha serves to load balancers if health.listen is set in node.conf. By default there is no limit",
             },
             new AgentParameter
             {
-                Name = "clone_command", IsReloadable = true,
+                Name = "clone_command",
                 ShortDescription = "A shell command that creates a standby's data by restoring a backup into the directory $HA_TARGET. If it fails, pg_basebackup is used",
             },
-            new AgentParameter { Name = "clone_rate", IsReloadable = true, Type = "integer", ShortDescription = "The highest rate of pg_basebackup, in MiB per second" },
-            new AgentParameter { Name = "settings", IsReloadable = true, ShortDescription = "Lines of postgresql.conf for all servers" },
-            new AgentParameter { Name = "hba", IsReloadable = true, ShortDescription = "Lines that are added to pg_hba.conf on all servers" },
-            new AgentParameter { Name = "ignore_slots", IsReloadable = true, ShortDescription = "The replication slots that need not follow the primary, separated by spaces. * matches any text" },
-            new AgentParameter { Name = "upstream", IsReloadable = true, ShortDescription = "The virtual IP or host name of the other site, which this site follows while it is the standby site" },
-            .. CommonParameters.Metadata,
-        ],
+            new AgentParameter { Name = "clone_rate", Type = "integer", ShortDescription = "The highest rate of pg_basebackup, in MiB per second" },
+            new AgentParameter { Name = "settings", ShortDescription = "Lines of postgresql.conf for all servers" },
+            new AgentParameter { Name = "hba", ShortDescription = "Lines that are added to pg_hba.conf on all servers" },
+            new AgentParameter { Name = "ignore_slots", ShortDescription = "The replication slots that need not follow the primary, separated by spaces. * matches any text" },
+            new AgentParameter { Name = "upstream", ShortDescription = "The virtual IP or host name of the other site, which this site follows while it is the standby site" },
+        ]),
         Actions =
         [
             new AgentAction { Name = "start", Timeout = TimeSpan.FromSeconds(60) },

@@ -163,6 +163,11 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         }
 
         TrackLatestFile(status);
+        if (role == ServerRole.Standby)
+        {
+            server.Synced.Track(status);
+        }
+
         var config = _config.Poll(() => Task.FromResult<RedisConfig?>(server.ReadConfig())) ?? server.Config;
         var isCutOff = isReplicating && status.HasMissedPing(
             server.Config.Value("repl-ping-replica-period", server.Config.Value("repl-ping-slave-period", "10")));

@@ -10,7 +10,7 @@ namespace Ha.Redis;
 /// confirmed by WAIT is not lost as long as a replica that acknowledged it survives; see
 /// <see cref="RedisSyncStandbyMachine"/>.</summary>
 internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<string> log)
-    : DatabaseAgent<RedisSettings, RedisAdapter>(facts, time, log, RedisSettings.Metadata)
+    : DatabaseAgent<RedisSettings, RedisAdapter>(facts, time, log, RedisSettings.Metadata, RedisSettings.Timing)
 {
     /// <summary>Registers this agent with the daemon.</summary>
     public static readonly BuiltInAgent Registration = new()

@@ -44,6 +44,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
 
         await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
         await facts.Publish(RedisFollower.JoinRequest, null, cancel);
+        await PublishConnection(status, record, cancel);
         var addresses = facts.Cluster.Nodes.Where(node => node != facts.Cluster.Self)
             .ToDictionary(node => node, facts.Cluster.AddressOf, StringComparer.Ordinal);
         var unknown = status.Replicas.Select(one => one.Address).Where(one => !addresses.ContainsValue(one)).ToList();
@@ -78,6 +79,17 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
     public Task<string> RestoreAcl(CancellationToken cancel) => server.Execute(
         cancel,
         [.. Others.SelectMany(node => IsAllowed(node) ? [server.AllowReplica(node)] : RedisServer.DenyReplica(node))]);
+
+    // The record keeps listing the last replica while the primary accepts writes without it.
+    private async Task PublishConnection(RedisStatus status, SyncRecord record, CancellationToken cancel)
+    {
+        var isConnected = status.Replicas.Any(one => one.IsOnline && one.LagSeconds <= ConnectSeconds
+            && record.SyncStandbys.Select(server.Facts.Cluster.AddressOf).Contains(one.Address));
+        if (server.Settings.ContinuesWithoutReplicas || server.Facts.Option(DatabaseNames.Connected).Length > 0)
+        {
+            await server.Facts.PublishOption(DatabaseNames.Connected, isConnected ? record.PromotionId : "-", cancel);
+        }
+    }
 
     private IEnumerable<string> Others => server.Facts.Cluster.Nodes.Where(node => node != server.Facts.Cluster.Self);
 

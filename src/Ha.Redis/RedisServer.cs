@@ -48,6 +48,8 @@ internal sealed class RedisServer : DatabaseServer
 
     public RedisDataDirectory Files { get; }
 
+    public SyncedAppendFile Synced => field ??= new(this);
+
     /// <summary>The configuration as it was when the server was started or found running.</summary>
     public RedisConfig Config => _config ??= File.Exists(Settings.ConfigFile) ? ReadConfig() : new RedisConfig([]);
 
@@ -272,6 +274,11 @@ internal sealed class RedisServer : DatabaseServer
         }
 
         var saved = Files.Progress is var progress && progress.Timeline == marker.Era ? progress.Lsn : 0;
+        if (Synced.HasSurvived(status, marker))
+        {
+            var reached = Math.Max(Math.Max(saved, record!.Reached.Lsn), 1);
+            return new DataReport(self, marker.Identity, new WalPosition(marker.Era, reached), !status.IsPrimary);
+        }
 
         // Without an append-only file, the data reaches only as far as the snapshot, which has its own offset.
         saved = status is { IsAofEnabled: false, Offset: > 0 } ? Math.Min(saved, status.Offset) : saved;

@@ -8,12 +8,16 @@ namespace Ha.Redis;
 /// <summary>The parsed parameters of an <c>ha:redis</c> resource.</summary>
 public sealed record RedisSettings
 {
+    /// <summary>The parameters that a running server cannot take.</summary>
+    public static readonly ParameterTiming Timing =
+        new(AfterStop: ["datadir", "user", "port", "tls", "program"], AtStart: ["config"]);
+
     /// <summary>The agent's metadata: its parameters and actions.</summary>
     public static readonly AgentMetadata Metadata = new()
     {
         Agent = new AgentName("ha", null, "redis"),
         ShortDescription = "Redis or Valkey with replicas, as a promotable clone",
-        Parameters =
+        Parameters = CommonParameters.With(
         [
             new AgentParameter { Name = "password", IsPrivate = true, ShortDescription = "The server's password, the same on all nodes" },
             new AgentParameter { Name = "port", Type = "integer", Default = "6379", ShortDescription = "The server's port, the same on all nodes" },
@@ -24,14 +28,14 @@ public sealed record RedisSettings
             },
             new AgentParameter
             {
-                Name = "accept_loss", IsReloadable = true, Type = "boolean", Default = "false",
+                Name = "accept_loss", Type = "boolean", Default = "false",
                 ShortDescription = "Suppress the warning that a failover can lose writes that were not confirmed with the Redis command WAIT",
             },
             new AgentParameter { Name = "program", ShortDescription = "The path of the server binary. Defaults to the path in the distribution's package" },
-            new AgentParameter { Name = "config", IsReloadable = true, ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
+            new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
             new AgentParameter { Name = "datadir", IsUnique = true, ShortDescription = "The data directory, if it is not /var/lib/redis or /var/lib/valkey" },
             new AgentParameter { Name = "user", ShortDescription = "The system account that runs the server. Defaults to the account named redis or valkey" },
-            new AgentParameter { Name = "silence_timeout", IsReloadable = true, Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
+            new AgentParameter { Name = "silence_timeout", Type = "second", Default = "5s", ShortDescription = "The time after which an unresponsive server counts as failed" },
             new AgentParameter { Name = "acl_user", Default = "default", ShortDescription = "The ACL user that the agent logs in as" },
             new AgentParameter
             {
@@ -40,13 +44,12 @@ public sealed record RedisSettings
             },
             new AgentParameter
             {
-                Name = "max_lag", IsReloadable = true, Type = "second",
+                Name = "max_lag", Type = "second",
                 ShortDescription = "For Redis, an on/off switch: any duration, such as 10s, turns it on, because the agent does not measure replication lag. "
                     + "When it is on, a replica that is disconnected from the primary fails the HTTP health check /replica, "
                     + "which ha serves to load balancers if health.listen is set in node.conf. It is off by default",
             },
-            .. CommonParameters.Metadata,
-        ],
+        ]),
         Actions =
         [
             new AgentAction { Name = "start", Timeout = TimeSpan.FromSeconds(60) },

@@ -36,6 +36,14 @@ public sealed class RandomFaultTests
     public void Redis_survives_random_faults() => Survive("redis", seed: 81, rounds: 5);
 
     [Fact]
+    public void Mariadb_with_a_witness_survives_a_full_disk() =>
+        Survive("maria-witness", seed: 102, rounds: 1, "0:full-root:a:25");
+
+    [Fact]
+    public void Redis_with_a_witness_survives_a_full_disk() =>
+        Survive("redis-witness", seed: 102, rounds: 1, "0:full-root:a:25");
+
+    [Fact]
     public void The_rounds_of_the_pair_also_run_under_Pacemaker() => Compare("pacemaker", seed: 48, rounds: 5);
 
     [Fact]

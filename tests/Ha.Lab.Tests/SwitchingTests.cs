@@ -9,6 +9,9 @@ public sealed class SwitchingTests
     [Fact, Requires(Need.Lab, Need.Switching12Hosts), Trait("Tier", "release/pacemaker2")]
     public void The_same_holds_with_Pacemaker_2_on_Debian_12() => ManualTests.Play("switching-12");
 
+    [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/databases")]
+    public void The_built_in_agents_adopt_the_servers_of_OCF_agents() => ManualTests.Play("adoption");
+
     [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/drbd")]
     public void A_file_system_on_DRBD_stays_mounted() => ManualTests.Play("switching-drbd");
 }

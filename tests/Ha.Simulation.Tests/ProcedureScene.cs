@@ -70,10 +70,11 @@ internal sealed class ProcedureScene : IDisposable
         ? new(view, PolicyEngine.Plan(view.Cib, now), now, host.Local) : throw new InvalidOperationException(node);
 
     /// <summary>Decides a request as the API does, and proposes its record.</summary>
-    public ProcedureDecision Send(string node, string action, string key, string? error = null, int? timeout = null)
+    public ProcedureDecision Send(string node, string action, string key, string? error = null, int? timeout = null) =>
+        Send(node, new(action, key, Yes: true, TimeoutSeconds: timeout, Reboot: true, Attended: true, Error: error));
+
+    public ProcedureDecision Send(string node, ProcedureRequest request)
     {
-        var request = new ProcedureRequest(
-            action, key, Yes: true, TimeoutSeconds: timeout, Reboot: true, Attended: true, Error: error);
         var decision = ProcedureRequestRules.Decide(
             InputOf(node), request, new Requester("root", Client, SimulatedProcedures.BootOf(Cluster[node])));
         if (decision.Procedure is { } procedure)

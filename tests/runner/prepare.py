@@ -49,7 +49,7 @@ ROOTS = {
     "pacemaker": ("deploy/lab/manual switching-root",),
     "pacemaker2": ("deploy/lab/manual switching-12-root",),
     "fencing": (DEBIAN_12,),
-    "databases": ("deploy/lab/manual production-root",),
+    "databases": ("deploy/lab/manual production-root", "deploy/lab/manual root"),
     "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root"),
     **dict.fromkeys(("manual", "witness", "balancers"), ("deploy/lab/manual root",)),
     "guests": ("deploy/lab/manual guest-root",),

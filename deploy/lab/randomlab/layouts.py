@@ -30,7 +30,9 @@ LAYOUTS = {
     "pg": Layout("PostgreSQL on three hosts", Postgres(), 3),
     "pg-witness": Layout("PostgreSQL on two hosts, and a witness", Postgres(), 2, witnesses=1),
     "mariadb": Layout("MariaDB on three hosts", Mariadb(), 3),
+    "maria-witness": Layout("MariaDB on two hosts, and a witness", Mariadb(), 2, witnesses=1),
     "redis": Layout("Redis on three hosts", Redis(), 3),
+    "redis-witness": Layout("Redis on two hosts, and a witness", Redis(), 2, witnesses=1),
     "pacemaker": Layout("pair under Pacemaker, with the same rounds for the same seed", Web(), 2, manager=Pacemaker()),
     "pcmk-unfenced": Layout("the same for unfenced", Web(), 2, manager=Pacemaker(has_fencing=False)),
 }

@@ -220,6 +220,12 @@ public sealed class CoordinatorActor(
 
     private ValueList<CibChange> ChangesOf(ReplicaView view, ref RunningTransition running)
     {
+        if (AgentHandover.Changes(view.Cib).ToValueList() is { IsEmpty: false } handover)
+        {
+            running = running.Abort();
+            return handover;
+        }
+
         var now = Now;
         var changes = TransitionMachine.Next(
             order => PlanOf(view.Cib, now, order), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self,

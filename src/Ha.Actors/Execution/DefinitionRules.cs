@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 using Ha.Resources.Agents;
 
 namespace Ha.Actors.Execution;
@@ -9,7 +10,7 @@ namespace Ha.Actors.Execution;
 /// <remarks>
 /// <para>Until a resource has stopped or reloaded, its agent is called with the definition that started it. Many agents
 /// identify their service by a parameter, so a call with a new value would miss it, and it would never be
-/// stopped.</para>
+/// stopped. The exception is an <see cref="AgentHandover"/>.</para>
 /// <para>If a probe with that definition finds nothing, the requested probe follows. An administrator may have
 /// restarted the service by hand with the new values.</para>
 /// <para>The scheduler probes only what is configured, so the node itself requests the probes for other resources that
@@ -29,6 +30,12 @@ internal static class DefinitionRules
             || (known.Agent == intent.Agent && known.Parameters == intent.Parameters))
         {
             return intent;
+        }
+
+        if (intent.Entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 }
+            && AgentHandover.Applies(cib, intent.ResourceId, known.Agent, known.Parameters))
+        {
+            return intent with { Meta = intent.Meta.SetItem(AgentRequest.PreviousAgent, $"{known.Agent}") };
         }
 
         var own = OperationParameters(cib, InstanceId.ResourceOf(intent.ResourceId));
@@ -132,6 +139,7 @@ internal static class DefinitionRules
 
     private static bool DescribesOperation(string meta) =>
         meta is "name" or "interval" or "timeout" or "op_target_rc" or "migrate_source" or "migrate_target"
+            or AgentRequest.PreviousAgent
         || meta.StartsWith("notify_", StringComparison.Ordinal);
 
     // The parameters that are set on an operation do not identify the service, so each operation keeps its own.

@@ -49,7 +49,7 @@ internal abstract class DatabaseProcedure(string name, string request, params st
         : $"{database.Id} is in maintenance mode or unmanaged on {node}, so the cluster cannot restart or rebuild the database server on that node. End maintenance mode first.";
 
     // The two kinds share one request attribute.
-    protected string? WhyBusy(DatabaseView database) => Procedure.AllOf(database.Cib.Configuration)
-        .FirstOrDefault(one => one.IsActive && one.Resource == database.Id && one.Kind != Name) is { Key: var key }
+    protected string? WhyBusy(DatabaseView database) => Procedure.Working(database.Cib.Configuration)
+        .FirstOrDefault(one => one.Resource == database.Id && one.Kind != Name) is { Key: var key }
         ? $"{key} is still running. Wait for it with 'ha procedures wait {key}', or cancel it." : null;
 }

@@ -16,7 +16,7 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
 
     // All servers, and those that are still to be restarted. The first primary is the last of both.
     private const string Servers = "servers", Queue = "queue";
-    private const string Primary = "primary", Pending = "pending", Waiting = "waiting";
+    private const string Primary = "primary", Pending = "pending", Waiting = "waiting", Retried = "retried";
 
     // Longer than a replica's monitor interval, because its last result may be out of date.
     private const int StableSeconds = 2;
@@ -60,8 +60,8 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
         }
 
         return procedure.Words(Pending) is not [_, ..] pending ? "The rolling restart is complete."
-            : $"All servers were restarted, but 'ha status' still shows a pending restart on {string.Join(", ", pending)}. This can happen after you lower max_connections or a similar limit, "
-                + "because a PostgreSQL standby needs at least its primary's value. To lower such a limit, follow the steps in /usr/share/doc/ha/docs/postgresql.md.";
+            : $"All servers were restarted, but 'ha status' still shows a pending restart on {string.Join(", ", pending)}. A new directory, account or port needs 'ha stop' and 'ha start'. "
+                + "To lower max_connections or a similar limit of PostgreSQL, follow the steps in /usr/share/doc/ha/docs/postgresql.md.";
     }
 
     public override string DescribeCancel(Procedure procedure) =>
@@ -91,6 +91,13 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
             return Stop(procedure, ExitCode.TimedOut, $"{what} did not complete within {procedure.TimeoutSeconds} s");
         }
 
+        if (database.PendingParameters.Find(one => one.Rejection.Length > 0) is { } rejected)
+        {
+            return procedure is { Phase: Prepare } && procedure.Value(Retried).Length == 0
+                && procedure.Value(Queue) == procedure.Value(Servers) ? Retry(procedure, database)
+                : Stop(procedure, ExitCode.NotAchieved, $"the server on {rejected.Node} did not start with the new value of the parameter {rejected.Name}, and has returned to the old one");
+        }
+
         if (node == expected)
         {
             return SwitchOver(input, procedure, database);
@@ -116,6 +123,16 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
         return procedure.Phase == Prepare || IsRequestLost(procedure, input.Cib)
             ? MakeRequest(procedure, database, Restart)
             : NextServer(procedure, database) with { AfterSeconds = StableSeconds };
+    }
+
+    // An administrator who repeats the restart may have corrected the host.
+    private static ProcedureStep Retry(Procedure procedure, DatabaseView database)
+    {
+        var (name, pending) = (database.NameOf(DatabaseNames.Parameters), database.PendingParameters);
+        var untried = PendingParameter.TextOf(pending.Select(one => one with { Rejection = "" }));
+        return new(
+            procedure.With(Retried, "true"),
+            new CibChange.SetProperty(name, untried, "", database.Cib.Configuration.Property(name)));
     }
 
     private static ProcedureStep NextServer(Procedure procedure, DatabaseView database)

@@ -209,8 +209,7 @@ internal sealed class NodePatch() : ProcedureKind(ProcedureNames.NodePatch, Node
 
     private static string? Obstacle(HealthInput input, Procedure procedure)
     {
-        if (Procedure.AllOf(input.Cib.Configuration).FirstOrDefault(one => one.IsActive && one.Kind != procedure.Kind)
-            is { } other)
+        if (Procedure.Working(input.Cib.Configuration).FirstOrDefault(one => one.Kind != procedure.Kind) is { } other)
         {
             return $"{other.Key} is running";
         }

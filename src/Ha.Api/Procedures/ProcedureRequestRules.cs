@@ -101,7 +101,8 @@ internal static class ProcedureRequestRules
 
     private static Procedure Completed(
         Procedure wanted, ProcedureKind kind, HealthInput input, ProcedureRequest request, Requester requester) =>
-        (kind is NodePatch ? NodePatch.WithOptions(wanted, request, requester) : wanted) with
+        (kind is NodePatch ? NodePatch.WithOptions(wanted, request, requester)
+            : kind is ScheduledProcedure ? ScheduledProcedure.WithOptions(wanted, request, input.Now) : wanted) with
         {
             Id = $"{input.Now}-{input.View.CommitIndex}",
             StartedBy = requester.User,

@@ -23,7 +23,7 @@ internal static class ProcedureRules
     public static IReadOnlyList<ProcedureKind> Kinds { get; } =
     [
         ClusterStop.Stop, ClusterStop.Dissolve, ClusterLeave.Kind, NodePatch.Kind, DatabaseRestart.Kind,
-        DatabaseReclone.Kind, RollingRestart.Kind,
+        DatabaseReclone.Kind, RollingRestart.Kind, ScheduledProcedure.Switchover, ScheduledProcedure.Restart,
     ];
 
     /// <summary>Returns the rules for a name, or null for those of a later release.</summary>
@@ -49,13 +49,15 @@ internal static class ProcedureRules
     public static long? SecondsUntilWork(ReplicaView view, long now)
     {
         var all = Procedure.AllOf(view.Cib.Configuration);
-        if (all.Any(one => one.IsActive) || PatchLock.Of(view.Cib) is { Phase: not PatchPhase.Failed }
+        if (Procedure.Working(view.Cib.Configuration).Any()
+            || PatchLock.Of(view.Cib) is { Phase: not PatchPhase.Failed }
             || (view.Cib.Status.Nodes.Any(WitnessRequest.IsPending) && IsDriver(view)))
         {
             return 0;
         }
 
-        return all.IsEmpty || !IsDriver(view) ? null : Math.Max(0, all.Min(ExpiresAt) - now);
+        return all.IsEmpty || !IsDriver(view) ? null
+            : Math.Clamp(all.Min(one => one.StartsAt ?? ExpiresAt(one)) - now, 0, FailureKeptSeconds);
     }
 
     /// <summary>Returns the steps that this node should take, each with its procedure.</summary>

@@ -26,8 +26,8 @@ internal sealed class RollingRestart() : ProcedureKind(ProcedureNames.RollingRes
             return Refuse($"{id} is a replicated database. Run 'ha db restart {database.Id}' instead.");
         }
 
-        if (Procedure.AllOf(input.Cib.Configuration)
-            .FirstOrDefault(one => one.IsActive && one.Kind != Name && !WitnessPatch.IsRestricted(input.Cib, one.Node))
+        if (Procedure.Working(input.Cib.Configuration)
+            .FirstOrDefault(one => one.Kind != Name && !WitnessPatch.IsRestricted(input.Cib, one.Node))
             is { } other)
         {
             return Refuse($"{other.Key} is running. Wait for it with 'ha procedures wait {other.Key}'.");

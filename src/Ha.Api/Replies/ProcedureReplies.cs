@@ -5,7 +5,7 @@ namespace Ha.Api.Replies;
 /// <summary>The body of POST /v1/procedures.</summary>
 /// <param name="Action">What to do: start, cancel or continue.</param>
 /// <param name="Key">The procedure: cluster-stop, cluster-dissolve, cluster-leave/NODE, node-patch/NODE,
-/// db-restart/RESOURCE or db-reclone/RESOURCE/NODE.</param>
+/// db-restart/RESOURCE, db-reclone/RESOURCE/NODE, scheduled-switchover/RESOURCE or scheduled-restart/RESOURCE.</param>
 /// <param name="DryRun">True to run the checks and change nothing.</param>
 /// <param name="Yes">True to confirm, as with --yes.</param>
 /// <param name="Reason">The reason for the event log.</param>
@@ -13,10 +13,12 @@ namespace Ha.Api.Replies;
 /// <param name="Reboot">For node-patch: true if the caller will reboot the host.</param>
 /// <param name="Attended">For node-patch: true to fail if the calling process ends before it continues.</param>
 /// <param name="Error">For continue: why the caller's step failed; omitted if it succeeded.</param>
+/// <param name="DelaySeconds">For a scheduled procedure: the time until it begins.</param>
+/// <param name="To">For scheduled-switchover: the node of the new primary; omitted for any.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ProcedureRequest(
     string Action, string Key, bool DryRun = false, bool Yes = false, string? Reason = null, int? TimeoutSeconds = null,
-    bool Reboot = false, bool Attended = false, string? Error = null)
+    bool Reboot = false, bool Attended = false, string? Error = null, long? DelaySeconds = null, string? To = null)
 {
     public const string Start = "start", Cancel = "cancel", Continue = "continue";
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.InformationBase.Model;
@@ -39,6 +40,9 @@ public sealed record Procedure(
     /// <summary>The prefix of the cluster option.</summary>
     public const string Prefix = JsonRecords.Prefix + "procedure-";
 
+    /// <summary>The phase of a procedure that waits for a time, and the value with that time.</summary>
+    public const string Scheduled = "scheduled", DueAt = "at";
+
     /// <summary>The name by which users know it. Only one procedure at a time has a key.</summary>
     [JsonIgnore]
     public string Key => string.Join('/', new[] { Kind, Resource, Node }.Where(word => word.Length > 0));
@@ -47,12 +51,21 @@ public sealed record Procedure(
     [JsonIgnore]
     public bool IsActive => State is ProcedureStates.Running or ProcedureStates.Canceling;
 
+    /// <summary>The cluster time that it waits for, in Unix seconds; null unless it is only scheduled.</summary>
+    [JsonIgnore]
+    public long? StartsAt => (State, Phase) is (ProcedureStates.Running, Scheduled)
+        && long.TryParse(Value(DueAt), CultureInfo.InvariantCulture, out var at) ? at : null;
+
     private string Option => JsonRecords.NameOf(Prefix, Key);
 
     /// <summary>Returns the stored procedures, the oldest first.</summary>
     public static ValueList<Procedure> AllOf(Configuration configuration) =>
         JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option)
             .OrderBy(one => one.StartedAt).ThenBy(one => one.Key, StringComparer.Ordinal).ToValueList();
+
+    /// <summary>Returns the active procedures, except those that are only scheduled.</summary>
+    public static IEnumerable<Procedure> Working(Configuration configuration) =>
+        AllOf(configuration).Where(one => one is { IsActive: true, StartsAt: null });
 
     /// <summary>Returns the stop or dissolution of the cluster that is in progress, or null.</summary>
     public static Procedure? RunningStop(Cib cib) => AllOf(cib.Configuration).FirstOrDefault(one =>

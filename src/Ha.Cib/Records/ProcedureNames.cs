@@ -8,4 +8,7 @@ public static class ProcedureNames
 
     /// <summary>The kinds that work on one node at a time.</summary>
     public const string NodePatch = "node-patch", RollingRestart = "rolling-restart";
+
+    /// <summary>The kinds that begin at a later time.</summary>
+    public const string ScheduledSwitchover = "scheduled-switchover", ScheduledRestart = "scheduled-restart";
 }

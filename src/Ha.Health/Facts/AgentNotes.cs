@@ -1,3 +1,4 @@
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
@@ -18,7 +19,7 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
         var types = BuiltInTypesInUse(cib);
         return
         [
-            .. cib.Status.Nodes.Where(state => state.IsMember == true).SelectMany(state => Of(state, types))
+            .. cib.Status.Nodes.Where(state => state.IsMember == true).SelectMany(state => Of(cib, state, types))
                 .DistinctBy(note => (note.ResourceId, note.Node, RoutedAddressRules.CauseOf(note.Text)))
                 .OrderBy(note => note.ResourceId, StringComparer.Ordinal)
                 .ThenBy(note => note.Node, StringComparer.Ordinal),
@@ -35,9 +36,12 @@ internal sealed record AgentNotes(string ResourceId, string Node, string Text)
             .Where(agent => agent is { Class: "ha" }).Select(agent => agent!.Type).Distinct(),
     ];
 
-    private static IEnumerable<AgentNotes> Of(NodeState state, List<string> types)
+    private static IEnumerable<AgentNotes> Of(Cib cib, NodeState state, List<string> types)
     {
-        foreach (var history in state.History)
+        // In maintenance mode, no monitor replaces the last result, and a database agent's note has the current state.
+        foreach (var history in state.History.Where(one => one.Agent.Class != "ha"
+            || !DatabaseNames.AgentTypes.Contains(one.Agent.Type)
+            || !MaintenanceRules.IsUnmanaged(cib, one.ResourceId, state.Name)))
         {
             var last = history.Entries.Where(entry => entry.Status == OperationStatus.Done)
                 .OrderBy(entry => entry.CallId).LastOrDefault();

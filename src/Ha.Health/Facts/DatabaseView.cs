@@ -23,6 +23,10 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
     public string? Primary => Record?.Primary is { } node && Published(node, DatabaseNames.Primary) is not null
         && ActivityOn(node) == Activity.Promoted ? node : null;
 
+    /// <summary>The changed parameters that servers do not run with yet.</summary>
+    public List<PendingParameter> PendingParameters =>
+        PendingParameter.Parse(Cib.Configuration.Property(NameOf(DatabaseNames.Parameters)));
+
     /// <summary>True if this cluster follows another one, and so has no primary.</summary>
     public bool IsStandbySite => SiteRules.IsStandby(SiteRole);
 

@@ -1,6 +1,8 @@
 using Ha.Databases;
 using Ha.Health.Facts;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Health.Records;
 
@@ -16,7 +18,8 @@ internal static class DatabaseRecords
     [
         DatabaseNames.Stopped, DatabaseNames.Unchecked, DatabaseNames.Origin, DatabaseNames.LossyEra,
         DatabaseNames.Outdated, DatabaseNames.Databases, "events", DatabaseNames.Settings, DatabaseNames.Slots,
-        DatabaseNames.Site, DatabaseNames.Leader, DatabaseNames.Absent, DatabaseNames.Tables,
+        DatabaseNames.Site, DatabaseNames.Leader, DatabaseNames.Absent, DatabaseNames.Tables, DatabaseNames.Parameters,
+        DatabaseNames.Connected,
     ];
 
     /// <summary>Returns the changes that must precede the configuration.</summary>
@@ -27,15 +30,34 @@ internal static class DatabaseRecords
         where OptionOf(cib, pair.Old, word) != OptionOf(cib, pair.New, word)
         select new CibChange.SetProperty(pair.New.NameOf(word), OptionOf(cib, pair.Old, word), "");
 
-    /// <summary>Returns why a running database cannot be renamed, or null. It can start without records only if all
-    /// nodes can compare their data.</summary>
+    /// <summary>Returns the changes that let the next start use the configured parameters, for the databases that an
+    /// administrator has stopped; see <see cref="ParameterRules"/>.</summary>
+    public static IEnumerable<CibChange> Releases(Cib cib) =>
+        from database in DatabaseView.All(cib)
+        where database.PendingParameters.Count > 0 && IsStopped(database)
+        where cib.Configuration.Resources.Where(top => top.Id == database.CloneId).SelectMany(ResourceTree.Of).Any(
+            one => "Stopped".Equals(one.Meta.EffectiveValue("target-role"), StringComparison.OrdinalIgnoreCase))
+        select new CibChange.SetProperty(database.NameOf(DatabaseNames.Parameters), null, "");
+
+    /// <summary>Returns why a running database cannot be renamed or adopted, or null. It can start without
+    /// records only if all nodes can compare their data.</summary>
     public static string? Refusal(Cib cib, CibChange change)
     {
-        var renamed = change is CibChange.SetConfiguration set ? Renamed(cib, set.Configuration) : [];
-        foreach (var (old, added) in renamed.Where(pair => !IsStopped(pair.Old)))
+        if (change is not CibChange.SetConfiguration set)
         {
-            if (Witnesses.OtherNodes(cib.Configuration).Any(node => cib.Status.Find(node.Name)?.IsProcessUp != true)
-                || OptionOf(cib, old, DatabaseNames.Unchecked) is { Length: > 0 }
+            return null;
+        }
+
+        var offline = Witnesses.OtherNodes(cib.Configuration).Select(node => node.Name)
+            .FirstOrDefault(node => cib.Status.Find(node)?.IsProcessUp != true);
+        if (offline is not null && AgentHandover.Pending(CibChanges.Apply(cib, set).Cib).Any())
+        {
+            return $"A built-in agent can adopt a running database only if all nodes can compare their data, but {offline} is offline. Start ha there, and repeat this change.";
+        }
+
+        foreach (var (old, added) in Renamed(cib, set.Configuration).Where(pair => !IsStopped(pair.Old)))
+        {
+            if (offline is not null || OptionOf(cib, old, DatabaseNames.Unchecked) is { Length: > 0 }
                 || OptionOf(cib, added, DatabaseNames.Record) is not null)
             {
                 return $"The database {old.Id} must be stopped before it is renamed to {added.Id}, so that the cluster keeps its record of which servers have all commits. "

@@ -4,6 +4,7 @@ using Ha.Actors.Reports;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Health.Records;
@@ -51,6 +52,9 @@ internal static class FeatureLevels
     /// <summary>The first level that numbers its epochs as a pair without fencing must.</summary>
     public const int UnfencedPairs = 4;
 
+    /// <summary>The first level that adopts an OCF agent's database, and that drives scheduled procedures.</summary>
+    public const int DatabaseProcedures = 4;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -93,6 +97,10 @@ internal static class FeatureLevels
             .Where(one => one.Path is Alert.Alertmanager or Alert.PagerDuty).Select(one => one.Id))),
         new(UnfencedPair.Option, UnfencedPairs, (_, before, after) =>
             UnfencedPair.IsOn(after.Configuration) && !UnfencedPair.IsOn(before.Configuration)),
+        new("adopting the running database of an OCF agent", DatabaseProcedures, (change, _, after) =>
+            change is CibChange.SetConfiguration && AgentHandover.Pending(after).Any()),
+        new("'ha db schedule'", DatabaseProcedures, Adds(configuration =>
+            Procedure.AllOf(configuration).Where(one => one.StartsAt is not null).Select(one => one.Id))),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
             configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];

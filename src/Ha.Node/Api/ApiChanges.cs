@@ -204,8 +204,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         }
 
         ChangeOutcome? outcome = null;
-        CibChange?[] records =
-            [NewResources.Record(before.Cib, change)];
+        CibChange?[] records = [NewResources.Record(before.Cib, change), .. DatabaseRecords.Releases(before.Cib)];
         foreach (var step in records.OfType<CibChange>().Concat(MemberRoles.Before(before.Cib, change)).Append(change))
         {
             outcome = outcome is null or ChangeOutcome.Ok

@@ -28,6 +28,7 @@ internal static class LiveInput
     {
         var overrides = OverridesOf(cib);
         cib = WithoutLapsedMaintenance(Witnesses.HiddenFrom(MemberList.WithStartupFencingDefault(cib)));
+        cib = AgentHandover.WithOldAgents(cib);
         var isStartupFencing = IsStartupFencing(cib.Configuration);
         var nodes = new List<NodeState>(cib.Status.Nodes.Count);
         foreach (var state in cib.Status.Nodes)

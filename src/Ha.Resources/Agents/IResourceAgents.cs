@@ -5,6 +5,9 @@ namespace Ha.Resources.Agents;
 /// <summary>The input of one call of a resource agent.</summary>
 public sealed record AgentRequest
 {
+    /// <summary>The meta attribute of a probe that names the agent whose running service it may adopt.</summary>
+    public const string PreviousAgent = "previous_agent";
+
     /// <summary>The agent to call.</summary>
     public required AgentName Agent { get; init; }
 

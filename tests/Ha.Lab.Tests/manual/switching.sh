@@ -52,6 +52,15 @@ alert note /var/lib/pacemaker/note
 EOT
 }
 
+use_built_in_agent() {
+  ha config show > /etc/ha/cluster.conf
+  cat >> /etc/ha/cluster.conf << EOT
+resources.pg.agent = "ha:postgresql"
+resources.pg.params = null
+resources.pg.params { pgdata = $data, config = /etc/postgresql/$version/main/postgresql.conf, replication_user = postgres }
+EOT
+}
+
 write_rows() {
   for row in {1..20000}; do
     if query "insert into written values ($row)"; then echo "$row" >> /root/acknowledged; else echo "$row" >> /root/failed; fi

@@ -105,11 +105,34 @@ public sealed class MariadbRestoreTests
         await farm.Until("its end", () => Task.FromResult(farm.Cluster.Attribute("n2", "mariadb-note-db") is null));
     }
 
-    private static async Task<MariadbFarm> Start(string? smallDisk = null, string option = "")
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_killed_commit_withdraws_the_guarantee_until_a_replica_has_it()
+    {
+        using var farm = await Start(whenAlone: "wait");
+        await farm.Done("n2", "stop");
+        var commit = farm.Ask("n1", "insert into d.t values (1)", seconds: 120);
+        const string waiting = "from information_schema.processlist where state like 'Waiting for semi-sync%' and time >= 2";
+        await farm.Until("the wait", async () => await farm.Rule("n1", $"select count(*) {waiting}") == "1");
+        Assert.Equal(1, farm.Record?.Needed);
+
+        await farm.Rule("n1", $"kill query {await farm.Rule("n1", $"select id {waiting}")}");
+        await commit;
+        await farm.Reports("n1", "as after KILL QUERY");
+        await farm.Until("the withdrawal", () => Task.FromResult(farm.Record?.Needed == 0));
+        Assert.Equal("1", await farm.Rule("n1", "select concat(@@global.rpl_semi_sync_master_enabled + 0)"));
+
+        await farm.Done("n2", "start");
+        await farm.Until("the guarantee", () => Task.FromResult(farm.Record?.Needed == 1));
+        await farm.Rows("n2", "1");
+        await farm.Healthy("n1", "n2");
+    }
+
+    private static async Task<MariadbFarm> Start(
+        string? smallDisk = null, string option = "", string whenAlone = "go-on")
     {
         var farm = await MariadbFarm.Make("n1", "n2");
         farm.Configure(option);
-        farm.Parameters["when_alone"] = "go-on";
+        farm.Parameters["when_alone"] = whenAlone;
         if (smallDisk is not null)
         {
             SmallDisk.Mount(farm.DataOf(smallDisk), 250);

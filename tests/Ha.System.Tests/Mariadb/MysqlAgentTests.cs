@@ -69,6 +69,32 @@ public sealed class MysqlAgentTests
     }
 
     [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
+    public async Task After_both_servers_are_killed_a_replica_that_syncs_its_relay_log_takes_over()
+    {
+        using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");
+        farm.Configure("sync_relay_log=1");
+        await farm.Done("n1", "start");
+        await farm.Until("n1 to answer", async () => await farm.Rule("n1", "select 1") == "1");
+        await Force(farm, "n1", "create user app; grant all on d.* to app; create database d; create table d.t (i int primary key)");
+        await farm.Done("n2", "start");
+        await farm.Done("n1", "promote");
+        await farm.Healthy("n1", "n2");
+        await farm.Until("the mark", () => Task.FromResult(File.Exists($"{farm.DataOf("n2")}/ha-synced")));
+        using var backup = await farm.Hold("n2");
+        await farm.Ask("n1", "insert into d.t values (1); insert into d.t values (2)", seconds: 60);
+        await farm.Rows("n2", "");
+
+        farm.Cluster.Leave("n1");
+        farm.Signal("n1", "KILL");
+        farm.Signal("n2", "KILL");
+        await farm.Done("n2", "stop");
+        await farm.Done("n2", "start");
+        await farm.Until("the score", () => Task.FromResult(farm.Cluster.Attribute("n2", "master-db") == "500"));
+        await farm.Done("n2", "promote");
+        await farm.Rows("n2", "1,2");
+    }
+
+    [Fact, Requires(Need.Mysql), Trait("Tier", "full/databases")]
     public async Task A_cluster_is_made_drops_what_is_errant_and_fails_over_in_the_middle_of_a_transaction()
     {
         using var farm = await MariadbFarm.MakeOf(s_server, "n1", "n2");

@@ -24,6 +24,15 @@ public sealed class DiskAndChangeTests
         IsWritable = true, Disk = new DiskUse("/data", 0), WriteError = "a write to /data fails",
     };
 
+    [Theory, InlineData(true, true, "n1"), InlineData(true, false, ""), InlineData(false, true, "")]
+    public void The_data_of_a_primary_that_may_have_gone_on_alone_is_kept(bool isUnfenced, bool goesOn, string kept)
+    {
+        var cluster = new ClusterView("db", "n2", s_record, ["n1", "n2"], ["n2"]) { IsUnfenced = isUnfenced };
+        var view = new PromotionView(
+            cluster, DatabaseMachine.ReportOf(cluster, s_replica), new() { MayWriteAlone = goesOn });
+        Assert.Equal(kept, string.Concat(Assert.IsType<PromotionAnswer.Yes>(PromotionChecks.Decide(view)).Unchecked));
+    }
+
     [Theory]
     [InlineData(500, true, 1, PromotionScoreRules.HandingOver, "A replica that has room takes over")]
     [InlineData(50, true, 1, PromotionScoreRules.Primary, "no replica both has room")]

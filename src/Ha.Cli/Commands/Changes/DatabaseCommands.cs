@@ -16,6 +16,7 @@ internal static class DatabaseCommands
         DatabaseProcedureCommands.Reclone(),
         Purge(),
         DatabaseProcedureCommands.Restart(),
+        ScheduleCommand.Create(),
         AcceptLoss("accept-loss", "Accept data loss: promote the available server with the most recent data, even if it lacks committed transactions", null),
         AcceptLoss(
             "adopt", "Promote the database server on a given node with the data that it has now, for example after you restored a backup on that node",
