@@ -289,16 +289,24 @@ internal sealed class ServerProcess(string data, ServerAccount account, string[]
             return;
         }
 
-        var socket = Path.Combine(socketDirectory, string.Create(CultureInfo.InvariantCulture, $".s.PGSQL.{port}"));
-        var isStale = Holder(socket + ".lock") is { } holder && !IsServer(holder);
+        account.Impersonate(() => File.Delete(Path.Combine(data, "postmaster.pid")));
+        RemoveStaleSocket(
+            Path.Combine(socketDirectory, string.Create(CultureInfo.InvariantCulture, $".s.PGSQL.{port}")));
+    }
+
+    /// <summary>Removes a socket and its lock file if the PID in that file is not a running server's. PostgreSQL and
+    /// MySQL refuse to start while any process has that PID, even a zombie.</summary>
+    public void RemoveStaleSocket(string socket)
+    {
+        if (Holder(socket + ".lock") is not { } holder || _programs.Contains(ProgramOf(holder)))
+        {
+            return;
+        }
+
         account.Impersonate(() =>
         {
-            File.Delete(Path.Combine(data, "postmaster.pid"));
-            if (isStale)
-            {
-                File.Delete(socket + ".lock");
-                File.Delete(socket);
-            }
+            File.Delete(socket + ".lock");
+            File.Delete(socket);
         });
     }
 

@@ -79,6 +79,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         server.ClearStatus();
         server.GuardedAt = null;
         await server.Programs.Dialect.CopyFor(server).CleanUp(cancel);
+        server.Process.RemoveStaleSocket(server.Settings.Socket);
         var error = await server.Programs.Start(!_truncatesBinlog, record?.Reached.Timeline ?? 0, cancel);
         if (error.Length == 0 && !await server.WaitForProcess(s_appearTimeout))
         {
