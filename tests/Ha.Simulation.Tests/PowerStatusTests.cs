@@ -18,6 +18,11 @@ public sealed class PowerStatusTests
         fencing-levels { n1 = [[a, b]], n2 = [[a, b]], n3 = [[a, b]] }
         """;
 
+    private const string TwoHypervisors = """
+        fencing { a.agent = fence_xvm, b.agent = fence_xvm }
+        fencing-levels { n1 = [[a], [b]], n2 = [[a], [b]], n3 = [[a], [b]] }
+        """;
+
     private readonly List<FenceRequest> _calls = [];
 
     [Theory]
@@ -163,6 +168,71 @@ public sealed class PowerStatusTests
         scene.Stays(() => scene.Where("web") == "n2", seconds: 330);
         Pause(scene, "n2", 5);
         scene.Stays(() => Switched("n2").Count == 0);
+    }
+
+    [Theory]
+    [InlineData("fencing.a.agent = fence_xvm")]
+    [InlineData(TwoHypervisors)]
+    public void A_guest_that_has_migrated_is_not_reset_for_a_short_silence(string fencing)
+    {
+        using var scene = Started(3, "n2", fencing, call => new FencingFaults { ReportsOff = call.DeviceId == "b" ? "n2" : "" });
+        Devices(scene, call => new FencingFaults { ReportsOff = call.DeviceId == "a" ? "n2" : "" });
+        Pause(scene, "n2", 5);
+        scene.Stays(() => Switched("n2").Count == 0 && scene.Where("web") == "n2");
+    }
+
+    [Fact]
+    public void A_guest_that_is_off_on_all_hypervisors_fails_over_early()
+    {
+        using var scene = Started(3, "n2", TwoHypervisors, call => new FencingFaults { ReportsOff = call.DeviceId == "b" ? "n2" : "" });
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => scene.Where("web") != "", seconds: 5);
+    }
+
+    [Fact]
+    public void The_level_that_reports_off_is_tried_before_fence_kdump()
+    {
+        using var scene = Started(3, "n2", """
+            fencing { dump.agent = fence_kdump, power.agent = fence_lab }
+            fencing-levels { n1 = [[dump], [power]], n2 = [[dump], [power]], n3 = [[dump], [power]] }
+            """);
+        Devices(scene, call => new FencingFaults { Delay = TimeSpan.FromSeconds(call.DeviceId == "dump" ? 60 : 0) });
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => scene.Where("web") != "", seconds: 2);
+    }
+
+    [Theory]
+    [InlineData("op.monitor.enabled = false", 0, 0, 0)]
+    [InlineData("op.monitor { interval = 20m, timeout = 45s }, params.pcmk_monitor_retries = 4", 1, 45, 4)]
+    [InlineData("op.monitor.interval = 10s", 4, 20, 2)]
+    public void A_running_node_is_asked_about_as_the_devices_monitor_says(
+        string settings, int queries, int timeout, int tries)
+    {
+        using var scene = Started(3, "n2", $"fencing.power {{ agent = fence_lab, {settings} }}");
+        scene.Stays(() => true, seconds: 1250);
+        Assert.Equal(
+            Enumerable.Repeat((TimeSpan.FromSeconds(timeout), tries), queries),
+            _calls.Where(call => call.Target == "n2").Select(call => (call.Timeout, call.Tries)));
+    }
+
+    [Fact]
+    public void A_slow_device_may_finish_its_answer_about_a_silent_node()
+    {
+        using var scene = Started(2, "n2", OneDevice, _ => new() { StatusDelay = TimeSpan.FromSeconds(4) });
+        Pause(scene, "n2", 2);
+        Assert.InRange(_calls.First(call => call.Target == "n2").Timeout.TotalSeconds, 8, 10);
+    }
+
+    [Fact]
+    public void A_status_that_keeps_failing_is_stored_until_the_device_answers()
+    {
+        using var scene = Started(3, "n2");
+        Devices(scene, call => new FencingFaults { IsDead = call is { Action: "status", Target: "n2" } });
+        scene.Until(() => !UnreadableStatus.AllOf(scene.Cib.Configuration).IsEmpty, seconds: 420);
+        Assert.Equal(2, _calls.Count(call => call.Target == "n2"));
+        Assert.Equal("n2", Assert.Single(UnreadableStatus.AllOf(scene.Cib.Configuration)).Target);
+        Devices(scene, _ => FencingFaults.None);
+        scene.Until(() => UnreadableStatus.AllOf(scene.Cib.Configuration).IsEmpty, seconds: 65);
     }
 
     [Fact]
@@ -322,9 +392,11 @@ public sealed class PowerStatusTests
         return faults(call);
     };
 
-    private Scene Started(int nodes, string host, string fencing = OneDevice)
+    private Scene Started(
+        int nodes, string host, string fencing = OneDevice, Func<FenceRequest, FencingFaults>? faults = null)
     {
         var scene = new Scene(nodes, isEmbedded: true);
+        scene.Cluster.DeviceFaults = faults;
         scene.Cluster.Network.Faults = new EngineFaults
         {
             DetectionTime = LostAfterOption.Default,

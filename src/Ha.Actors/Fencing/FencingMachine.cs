@@ -47,7 +47,8 @@ public abstract record FencingNext
 /// <para>A reboot with several devices first turns all of them off and then all of them on. Rebooting them one after
 /// another would never cut the power completely.</para>
 /// <para>A host that is off already is rebooted with "off" alone. That returns at once, whereas "reboot" also waits for
-/// the power to come on. <see cref="LeftOff"/> names the devices to switch on afterwards.</para>
+/// the power to come on. <see cref="LeftOff"/> names the devices to switch on afterwards. The level that has found it
+/// off comes first, because fence_kdump, for example, would wait in vain.</para>
 /// <para>A failure to turn the power back on does not fail the level, because the node is already fenced.</para>
 /// <para>Storage devices come first in their level, and are only turned off. The target must unfence itself; see
 /// <see cref="UnfencingRules"/>.</para>
@@ -76,7 +77,8 @@ public static class FencingMachine
     {
         var steps = new List<FencingStep>();
         var attempts = WrongDeviceRules.AttemptsFor(configuration, target)
-            .Where(one => action != "on" || one.MustBeOn.IsEmpty);
+            .Where(one => action != "on" || one.MustBeOn.IsEmpty)
+            .OrderBy(one => !one.Devices.Any(device => offBy.Split('+').Contains(device.Id)));
         foreach (var (attempt, (devices, mustBeOn)) in attempts.Index())
         {
             if (devices.Any(device => forbidden.Contains(device.Id)))

@@ -23,7 +23,7 @@ public sealed record PowerAnswer(PowerQuestion Question, string OffBy);
 
 /// <summary>Asks fence devices for the power status of other nodes, as <see cref="PowerStatusRules"/> decide. "Off"
 /// ends the engine's wait for a silent node, and the fencer's delay in a fence race. It never replaces the fencing.
-/// "On" and no answer change nothing. The actor also stores which devices report a running node as off.</summary>
+/// "On" and no answer change nothing. The actor also stores which devices are wrong about a running node.</summary>
 public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : UntypedActor, IWithTimers
 {
     private const string StatusAction = "status";
@@ -108,8 +108,9 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             foreach (var node in targets.Where(node => node.Name != _self))
             {
                 var levels = LevelsOf(_self, node.Name);
-                _records[node.Name] = known.Find(pair => pair.Key == node.Name && pair.Value.Levels == levels).Value
+                var record = known.Find(pair => pair.Key == node.Name && pair.Value.Levels == levels).Value
                     ?? new PowerRecord(levels);
+                _records[node.Name] = record with { Monitors = PowerStatusRules.MonitorsOf(configuration, record) };
             }
 
             foreach (var change in view.IsCoordinator ? PowerStatusRules.Removals(configuration) : [])
@@ -167,7 +168,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
 
             _records[target] = PowerStatusRules.Asked(record, Context.Now);
             Continue(record.Silence is null
-                ? new Round(target, [.. record.Levels.SelectMany(level => level).Distinct().Select(Alone)])
+                ? new Round(target, [.. PowerStatusRules.DueDevices(record, Context.Now).Select(Alone)])
                 : new Round(target, PowerStatusRules.TrustedLevels(record)) { Silence = record.Silence });
         }
 
@@ -196,7 +197,8 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
         if (record.Silence is null)
         {
             return view.IsActive && PowerStatusRules.IsRunning(view, target)
-                ? PowerStatusRules.AllowedAt(record, record.VerifyAt) : null;
+                && PowerStatusRules.NextVerification(record) is { } next
+                ? PowerStatusRules.AllowedAt(record, next) : null;
         }
 
         return record.AskAt is { } at && PowerStatusRules.IsWorthAsking(view, target)
@@ -214,6 +216,9 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
 
         _running[round.Target] = round;
         var parameters = FencingDevices.ParametersOf(round.Device);
+        var record = _records.GetValueOrDefault(round.Target);
+        var monitor = round.IsVerification ? record?.Monitors.GetValueOrDefault(round.Device.Id) : null;
+        var timeout = monitor?.Timeout ?? PowerStatusRules.UrgentTimeout(record, round.Device.Id);
         var request = new FenceRequest
         {
             DeviceId = round.Device.Id,
@@ -221,7 +226,8 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             Action = StatusAction,
             Target = round.Target,
             Parameters = parameters,
-            Timeout = FencingDevices.TimeoutOf(StatusAction, parameters, PowerStatusRules.QueryTimeout),
+            Timeout = FencingDevices.TimeoutOf(StatusAction, parameters, timeout),
+            Tries = monitor?.Tries ?? 1,
             NeedsPowerSwitch = true,
         };
         Context.Run(
@@ -284,10 +290,14 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
         }
 
         var asked = WrongDevice.Of(device, target);
-        if (PowerStatusRules.ChangeAfter(_view!.Cib.Configuration, next, asked, result) is { } change)
-        {
-            Propose(change);
-        }
+        var failure = new UnreadableStatus(device.Id, target, _self, result.Text);
+        var configuration = _view!.Cib.Configuration;
+        CibChange?[] changes =
+        [
+            PowerStatusRules.ChangeAfter(configuration, next, asked, result),
+            PowerStatusRules.FailureAfter(configuration, record, failure, result),
+        ];
+        changes.OfType<CibChange>().ToList().ForEach(Propose);
     }
 
     // The change holds only in this epoch, because the target may have failed by the next.

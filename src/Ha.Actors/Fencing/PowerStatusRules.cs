@@ -20,14 +20,23 @@ public sealed record PowerRecord(ValueList<ValueList<Primitive>> Levels)
     /// <summary>The devices that reported "off" twice in a row while the target was a member.</summary>
     public ValueList<string> Wrong { get; init; } = [];
 
+    /// <summary>The devices whose last verification has failed.</summary>
+    public ValueList<string> Failed { get; init; } = [];
+
+    /// <summary>The settings of the devices whose monitor is not turned off. No others are verified.</summary>
+    public ValueMap<DeviceMonitor> Monitors { get; init; }
+
+    /// <summary>How long each device took for its last answer about the running target.</summary>
+    public ValueMap<TimeSpan> Took { get; init; }
+
     /// <summary>The devices that the CIB has as a <see cref="WrongDevice"/>, whichever node found them.</summary>
     public ValueList<string> Stored { get; init; } = [];
 
     /// <summary>The target's incarnation when the devices were last verified.</summary>
     public string Incarnation { get; init; } = "";
 
-    /// <summary>The time of the next verification.</summary>
-    public TimeSpan VerifyAt { get; init; }
+    /// <summary>The time of each device's next verification. One without a time is due.</summary>
+    public ValueMap<TimeSpan> VerifyAt { get; init; }
 
     /// <summary>The <see cref="Messaging.PeerSilence.SilentAfter"/> of the current silence, or null.</summary>
     public long? Silence { get; init; }
@@ -45,17 +54,18 @@ public sealed record PowerRecord(ValueList<ValueList<Primitive>> Levels)
 /// <summary>Decides who asks fence devices for a node's power status, when, and whether to believe them. Pure
 /// functions.</summary>
 /// <remarks>
-/// <para>A device is believed only if it has reported "on" while the node was a member. fence_virsh, for example,
-/// reports "off" for a guest that runs on another hypervisor. That can change, so the devices are verified again after
-/// each silence and every few minutes. A device that keeps reporting "off" for a member is stored as a
-/// <see cref="WrongDevice"/>, until it reports "on".</para>
+/// <para>A device is believed only if it has reported "on" while the node was a member. It is verified again
+/// after each silence, and as its <see cref="DeviceMonitor"/> says. A device that keeps reporting "off" for a member is
+/// stored as a <see cref="WrongDevice"/>, and one that keeps failing as an <see cref="UnreadableStatus"/>.</para>
+/// <para>fence_virsh and fence_xvm report "off" for a guest that runs on another hypervisor, and a guest can migrate at
+/// any time. They are therefore asked together, and a single one never ends the wait for a silent node.</para>
 /// <para>A BMC may have only four sessions, and the fencing needs one. One node therefore asks about each target, at
 /// most three times in a silence, and less often about a node that keeps falling silent.</para>
 /// </remarks>
 public static class PowerStatusRules
 {
-    /// <summary>The default timeout of a query. It is short, so that the next fencing level is asked if a BMC has lost
-    /// power together with its host.</summary>
+    /// <summary>The least timeout of a query about a silent node. It is short, so that the next fencing level is asked
+    /// if a BMC has lost power together with its host.</summary>
     public static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
 
     private const int MaxRounds = 3;
@@ -63,7 +73,9 @@ public static class PowerStatusRules
 
     private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_verifyInterval = TimeSpan.FromMinutes(5);
+
+    // The monitor operation shows sooner that a device is down, and a PDU is asked once for each of its nodes.
+    private static readonly TimeSpan s_shortestInterval = TimeSpan.FromMinutes(5);
 
     // A BMC frees the session of an agent that timed out after about a minute.
     private static readonly TimeSpan s_verifyRetry = TimeSpan.FromMinutes(1);
@@ -107,17 +119,18 @@ public static class PowerStatusRules
                 Silence = silence,
                 Rounds = 0,
                 AskAt = silence is null ? null : now,
-                VerifyAt = now + s_firstPause,
+                VerifyAt = ValueMap<TimeSpan>.Of(
+                    record.Monitors.Keys.Select(id => KeyValuePair.Create(id, now + s_firstPause))),
             };
         }
 
         // If another node has found a wrong device, this node may be the one that has to notice its repair.
         var stored = WrongDevice.About(view.Cib.Configuration, target);
         var isNews = stored.Except(record.Stored).Except(record.Wrong).Any();
-        record = record with { Stored = stored, VerifyAt = isNews ? now : record.VerifyAt };
+        record = record with { Stored = stored, VerifyAt = isNews ? default : record.VerifyAt };
         var incarnation = view.Cib.Status.Find(target)?.Incarnation ?? "";
         return incarnation == record.Incarnation
-            ? record : record with { Incarnation = incarnation, Doubted = [], VerifyAt = now };
+            ? record : record with { Incarnation = incarnation, Doubted = [], VerifyAt = default };
     }
 
     /// <summary>Returns the earliest time for a query that is due at the given time. The first query of a silence may
@@ -135,8 +148,31 @@ public static class PowerStatusRules
         AskedAt = record.AskedAt.Add(now).TakeLast(MaxQueriesPerWindow).ToValueList(),
         Rounds = record.Rounds + 1,
         AskAt = null,
-        VerifyAt = now + s_verifyInterval,
+        VerifyAt = DueDevices(record, now).Aggregate(record.VerifyAt, (times, device) => times.SetItem(
+            device.Id, now + ((TimeSpan[])[record.Monitors[device.Id].Interval, s_shortestInterval]).Max())),
     };
+
+    /// <summary>Returns the time of the next verification, or null if no device is verified.</summary>
+    public static TimeSpan? NextVerification(PowerRecord record) =>
+        record.Monitors.Keys.Min(id => (TimeSpan?)record.VerifyAt.GetValueOrDefault(id));
+
+    /// <summary>Returns the devices whose verification is due.</summary>
+    public static IEnumerable<Primitive> DueDevices(PowerRecord record, TimeSpan now) =>
+        record.Levels.SelectMany(level => level).Distinct().Where(device =>
+            record.Monitors.ContainsKey(device.Id) && record.VerifyAt.GetValueOrDefault(device.Id) <= now);
+
+    /// <summary>Returns the settings for <see cref="PowerRecord.Monitors"/>.</summary>
+    public static ValueMap<DeviceMonitor> MonitorsOf(Configuration configuration, PowerRecord record) =>
+        ValueMap<DeviceMonitor>.Of(
+            from device in record.Levels.SelectMany(level => level).Distinct()
+            let monitor = DeviceMonitor.Of(configuration, device)
+            where monitor is not null
+            select KeyValuePair.Create(device.Id, monitor));
+
+    /// <summary>Returns the timeout of a query about a node that does not respond. A slow device gets twice its usual
+    /// time, because an agent that is killed leaves its session open.</summary>
+    public static TimeSpan UrgentTimeout(PowerRecord? record, string device) =>
+        ((TimeSpan[])[2 * (record?.Took.GetValueOrDefault(device) ?? default), QueryTimeout]).Max();
 
     /// <summary>Returns the record after a device has reported a silent target as on. A host that is shutting down
     /// loses its power a little later.</summary>
@@ -153,14 +189,16 @@ public static class PowerStatusRules
         PowerRecord record, string device, FenceResult result, TimeSpan noticedWithin, TimeSpan now)
     {
         ValueList<string> Without(ValueList<string> devices) => devices.Where(one => one != device).ToValueList();
-        PowerRecord Again(TimeSpan pause) =>
-            record.VerifyAt < now + pause ? record : record with { VerifyAt = now + pause };
+        PowerRecord Again(TimeSpan pause) => record.VerifyAt.GetValueOrDefault(device) < now + pause
+            ? record : record with { VerifyAt = record.VerifyAt.SetItem(device, now + pause) };
 
         if (!result.Succeeded)
         {
-            return Again(s_verifyRetry);
+            return result.IsUnsupported ? record
+                : Again(s_verifyRetry) with { Failed = Without(record.Failed).Add(device) };
         }
 
+        record = record with { Failed = Without(record.Failed), Took = record.Took.SetItem(device, result.Took) };
         if (!result.IsOff)
         {
             return record with
@@ -193,16 +231,58 @@ public static class PowerStatusRules
         return result.IsOff && record.Wrong.Contains(asked.Device) ? asked.Store() : null;
     }
 
+    /// <summary>Returns the change that stores the second failed verification in a row, or that removes it; or
+    /// null.</summary>
+    /// <param name="configuration">The committed configuration.</param>
+    /// <param name="before">The record before the verification.</param>
+    /// <param name="failure">What to store.</param>
+    /// <param name="result">The device's answer.</param>
+    public static CibChange? FailureAfter(
+        Configuration configuration, PowerRecord before, UnreadableStatus failure, FenceResult result)
+    {
+        var isStored = UnreadableStatus.AllOf(configuration)
+            .Any(one => (one.Device, one.Target) == (failure.Device, failure.Target));
+        if (result.Succeeded || result.IsUnsupported)
+        {
+            return isStored ? failure.Remove(configuration) : null;
+        }
+
+        return !isStored && before.Failed.Contains(failure.Device) ? failure.Store() : null;
+    }
+
     /// <summary>Returns the changes that remove the records of devices and nodes that are gone.</summary>
-    public static IEnumerable<CibChange> Removals(Configuration configuration) => WrongDevice.AllOf(configuration)
-        .Where(one => !WrongDeviceRules.IsCurrent(configuration, one)).Select(one => one.Remove(configuration));
+    public static IEnumerable<CibChange> Removals(Configuration configuration) =>
+    [
+        .. from one in WrongDevice.AllOf(configuration)
+           where !WrongDeviceRules.IsCurrent(configuration, one)
+           select one.Remove(configuration),
+        .. from one in UnreadableStatus.AllOf(configuration)
+           where !PowerSwitches.IsAsked(configuration, one.Device, one.Target)
+           select one.Remove(configuration),
+    ];
 
     /// <summary>Returns the levels whose answer may end the wait for a silent node.</summary>
     public static ValueList<ValueList<Primitive>> TrustedLevels(PowerRecord record) =>
-        PlausibleLevels(record).Where(level => level.All(device => record.Trusted.Contains(device.Id))).ToValueList();
+    [
+        .. from level in PlausibleLevels(record)
+           let hypervisors = level.Where(WrongDeviceRules.IsHypervisor).ToList()
+           where level.Except(hypervisors).All(device => record.Trusted.Contains(device.Id))
+           where hypervisors is []
+               || (hypervisors.Count > 1 && hypervisors.Exists(device => record.Trusted.Contains(device.Id)))
+           select level,
+    ];
 
     /// <summary>Returns the levels whose answer may end the delay of a fence race. The node that verified them may be
     /// in the other half, so it is enough that they are not known to be wrong.</summary>
-    public static ValueList<ValueList<Primitive>> PlausibleLevels(PowerRecord record) =>
-        [.. record.Levels.Where(level => !level.Any(device => record.Wrong.Concat(record.Stored).Contains(device.Id)))];
+    public static ValueList<ValueList<Primitive>> PlausibleLevels(PowerRecord record)
+    {
+        var hypervisors = record.Levels.SelectMany(level => level).Where(WrongDeviceRules.IsHypervisor).ToList();
+        return
+        [
+            .. record.Levels
+                .Select(level => level.Any(WrongDeviceRules.IsHypervisor) ? [.. hypervisors.Union(level)] : level)
+                .Distinct()
+                .Where(level => WrongDeviceRules.WrongIn(level, [.. record.Wrong, .. record.Stored]).IsEmpty),
+        ];
+    }
 }

@@ -71,6 +71,7 @@ public static class JsonRecords
 [JsonSerializable(typeof(PendingPowerOn))]
 [JsonSerializable(typeof(Procedure))]
 [JsonSerializable(typeof(ThirdPartyReport))]
+[JsonSerializable(typeof(UnreadableStatus))]
 [JsonSerializable(typeof(WrongDevice))]
 [JsonSerializable(typeof(Dictionary<string, ResourceReadiness>), TypeInfoPropertyName = "Readiness")]
 [JsonSerializable(typeof(Dictionary<string, RemoteResult>), TypeInfoPropertyName = "RemoteResults")]

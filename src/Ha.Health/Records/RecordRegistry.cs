@@ -60,6 +60,10 @@ internal static class RecordRegistry
         {
             IsReadable = text => WrongDevice.Parse(text) is not null,
         },
+        Option(UnreadableStatus.Prefix + "*", "fencing", "until the device answers, or is no longer asked") with
+        {
+            IsReadable = text => UnreadableStatus.Parse(text) is not null,
+        },
         Option(AdminEpoch.Option, "'ha takeover'", Permanent) with
         {
             IsReadable = text => AdminEpoch.Parse(text) is not null,

@@ -24,6 +24,10 @@ internal static class FencingConditions
         "fence-device-wrong", Severity.Warning, "A device has reported a running node as off, and is not trusted.",
         "Correct its address or plug, and run `ha fence test`.");
 
+    public static readonly ConditionKind Unreadable = new(
+        "fence-status-failed", Severity.Warning, "A device cannot read a node's power status, so it may not fence that node.",
+        "Run `ha fence test` on the node that has asked.");
+
     public static readonly ConditionKind GuestElsewhere = new(
         "guest-on-other-hypervisor", Severity.Info, "A node does not run on the hypervisor of one of its fence devices.",
         "Nothing, if the guest was migrated.");
@@ -58,6 +62,7 @@ internal static class FencingConditions
         .. from record in WrongDevice.AllOf(input.Cib.Configuration)
            where input.Cib.Configuration.IsFencingEnabled && WrongDeviceRules.IsCurrent(input.Cib.Configuration, record)
            select OfWrongDevice(input.Cib.Configuration, record) with { Part = record.Target },
+        .. UnreadableStatuses(input.Cib),
         .. input.Cib.Status.Nodes.Where(state => state.IsMember == true)
             .SelectMany(state => Reported(input.Cib, state)),
         .. from reset in LateFencing.ImminentResets(input.Cib.Status)
@@ -101,6 +106,17 @@ internal static class FencingConditions
             device, $"The fence device {device} reported {target} as powered off while it was running, so its answer is not accepted. {effect}",
             $"Correct the device's address or its plug for {target}, then run 'ha fence test'.");
     }
+
+    // A device whose monitor fails too has a condition already.
+    private static IEnumerable<Condition> UnreadableStatuses(Cib cib) =>
+        from record in UnreadableStatus.AllOf(cib.Configuration)
+        where PowerSwitches.IsAsked(cib.Configuration, record.Device, record.Target)
+            && FailCounts.Of(cib).All(one => one.Resource != record.Device)
+        select Unreadable.Of(
+            record.Device,
+            $"The fence device {record.Device} may be unable to fence {record.Target}, because {record.Asker} cannot read that host's power status from it: {record.Error}",
+            $"ha fence test  (on {record.Asker})") with
+        { Part = record.Target };
 
     private static IEnumerable<Condition> Uncovered(Cib cib)
     {

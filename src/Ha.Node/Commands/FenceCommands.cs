@@ -96,7 +96,7 @@ internal static class FenceCommands
             }
 
             var test = new FenceTest(
-                new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()),
+                settings.FenceAgentsWith(settings.OpenSecrets()),
                 new AgentDescriptions(
                     settings.OcfRoot, settings.FenceDirectory, settings.InitDirectory, settings.RunDirectory))
             {

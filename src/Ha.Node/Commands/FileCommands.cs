@@ -111,6 +111,7 @@ internal static class FileCommands
         }
 
         diagnostics = [.. diagnostics, .. Hosting.HostWatchdog.CheckDevice(settings, path)];
+        diagnostics = [.. diagnostics, .. settings?.CheckEnvironment() ?? []];
         DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Changes to node.conf take effect after 'systemctl restart ha'.");
         return settings is null ? ExitCode.BadConfiguration : ExitCode.Ok;
     }

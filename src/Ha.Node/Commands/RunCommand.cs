@@ -77,6 +77,7 @@ internal static class RunCommand
     {
         try
         {
+            DiagnosticsText.Print(call, settings.EnvironmentFile, settings.CheckEnvironment(), withSummary: false);
             var systemd = ReadyNotice.TakeSocket();
             await using var host = new NodeHost(settings) { NodeFilePath = nodeFile, GivenName = givenName };
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));

@@ -139,7 +139,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             settings.Name, _incarnation, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), s_statusTimeout,
             s_coldTimeout, (_system.Scheduler.Now - _system.Scheduler.MonotonicClock).ToUnixTimeSeconds());
 
-        var fenceAgents = new FenceAgents(settings.FenceDirectory, secrets);
+        var fenceAgents = settings.FenceAgentsWith(secrets);
         _routerFacts = new RouterFacts(this, Now, TimeProvider.System, _incarnation);
         var context = new AgentContext
         {
@@ -159,9 +159,10 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, context);
         var journal = new OperationJournal(settings.OperationDirectory, _cgroups);
         var agents = new HostAgents(
-            new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups),
+            new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups)
+            { Site = fenceAgents.Site },
             _builtIn, fenceAgents, _systemd,
-            new LsbAgents(settings.InitDirectory, journal, Log, _cgroups), secrets, started)
+            new LsbAgents(settings.InitDirectory, journal, Log, _cgroups) { Site = fenceAgents.Site }, secrets, started)
         { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
         SubscribeToActors();
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);

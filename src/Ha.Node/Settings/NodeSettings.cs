@@ -1,3 +1,5 @@
+using Ha.Hocon;
+using Ha.Resources.Agents;
 using Ha.Resources.Agents.Lsb;
 using Ha.Resources.Agents.Ocf;
 using Ha.Resources.Fencing;
@@ -67,6 +69,9 @@ internal sealed record NodeSettings
     /// <summary>The directory of fence agents.</summary>
     public string FenceDirectory { get; init; } = FenceAgents.DefaultDirectory;
 
+    /// <summary>The path of the file with environment variables for agents.</summary>
+    public string EnvironmentFile { get; init; } = AgentEnvironment.DefaultPath;
+
     /// <summary>The directory of the tools that agents call, such as crm_attribute.</summary>
     public string ToolDirectory { get; init; } = "/run/ha/tools";
 
@@ -101,4 +106,16 @@ internal sealed record NodeSettings
     /// <summary>Returns this node's secret store: files in the state directory, and systemd credentials.</summary>
     public SecretStore OpenSecrets() => new(
         Path.Combine(StateDirectory, "secrets"), Environment.GetEnvironmentVariable("CREDENTIALS_DIRECTORY"));
+
+    /// <summary>Returns a warning for each line of the agents' environment file that is ignored.</summary>
+    public IReadOnlyList<Diagnostic> CheckEnvironment()
+    {
+        var diagnostics = new DiagnosticList();
+        new AgentEnvironment(EnvironmentFile).Read(diagnostics);
+        return diagnostics.Items;
+    }
+
+    /// <summary>Returns this node's fence agents.</summary>
+    public FenceAgents FenceAgentsWith(SecretStore secrets) =>
+        new(FenceDirectory, secrets) { Site = new(EnvironmentFile) };
 }

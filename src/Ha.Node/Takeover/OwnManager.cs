@@ -86,6 +86,7 @@ internal sealed class OwnManager(
 
         var written = AgentInspection.SettingsIn(nodeFile);
         HostPrograms.Require(nodeFile, SetupSteps.SaveSettings(written, nodeFile, settings.Name, isEmbedded: false));
+        HostPrograms.Require(settings.EnvironmentFile, PacemakerEnvironment.CopyTo(settings.EnvironmentFile));
         return Task.CompletedTask;
     }
 

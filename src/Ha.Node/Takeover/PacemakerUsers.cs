@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ha.Resources.Agents;
 using Ha.Resources.Linux;
 using static Ha.Node.Takeover.TakeoverFinding;
 
@@ -18,8 +19,6 @@ internal static partial class PacemakerUsers
     private static readonly string[] s_programs =
         ["/usr/sbin/pcs", "/usr/sbin/crm", "/usr/bin/ha_cluster_exporter", "/usr/bin/prometheus-hacluster-exporter"];
 
-    private static readonly string[] s_environments = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];
-
     public static IEnumerable<TakeoverFinding> Of(IHostReader host, bool hasToolsPackage)
     {
         var callers = s_programs.Where(path => host.List(Path.GetDirectoryName(path)!).Contains(Path.GetFileName(path)))
@@ -33,16 +32,7 @@ internal static partial class PacemakerUsers
         foreach (var path in Files(host, "/etc/systemd/system", depth: 2).Take(MaxFiles).Where(path => host.Resolve(path) == path
             && (path.Contains("/pacemaker.service.d/", StringComparison.Ordinal) || UnitReference().IsMatch(host.Read(path)))))
         {
-            yield return Difference($"{path} refers to pacemaker.service, which will be masked", "add the same for ha.service if it still applies");
-        }
-
-        foreach (var path in s_environments)
-        {
-            var variables = string.Join(", ", Variable().Matches(host.Read(path)).Select(one => one.Groups[1].Value));
-            if (variables.Length > 0)
-            {
-                yield return Difference($"These variables of {path} will have no effect, and will not reach the agents: {variables}");
-            }
+            yield return Difference($"{path} refers to pacemaker.service, which will be masked", $"add the same for ha.service if it still applies, and put variables for agents into {AgentEnvironment.DefaultPath}");
         }
     }
 
@@ -55,7 +45,4 @@ internal static partial class PacemakerUsers
 
     [GeneratedRegex(@"^[^#\n]*\bpacemaker\.service", RegexOptions.Multiline)]
     private static partial Regex UnitReference();
-
-    [GeneratedRegex(@"^(?:export )?(?!VALGRIND_OPTS)(\w+)=", RegexOptions.Multiline)]
-    private static partial Regex Variable();
 }

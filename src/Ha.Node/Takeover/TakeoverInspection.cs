@@ -6,6 +6,7 @@ using Ha.InformationBase.Xml;
 using Ha.Node.Commands;
 using Ha.Node.Settings;
 using Ha.Policy.Scheduling.CrmSimulate;
+using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
 using static Ha.Node.Takeover.TakeoverFinding;
@@ -34,6 +35,7 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
             .. TakeoverChecks.OfPacemaker(cib.Configuration), .. TakeoverChecks.OfImport(import),
             .. TakeoverChecks.OfFile([.. diagnostics.Items, .. file.Diagnostics]), .. OfEngine(), .. await OfUnits(),
             .. PacemakerUsers.Of(new HostReader(), PacemakerTools.AreDiverted),
+            .. PacemakerEnvironment.Findings(new HostReader()),
         ];
         if (file.Configuration is { } configuration && findings.TrueForAll(one => one.Kind != UnsupportedKind))
         {
@@ -160,8 +162,13 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
     // A host often cannot reach its own BMC, and does not need to.
     private async Task<List<TakeoverFinding>> OfFencing(Configuration configuration)
     {
+        var site = new AgentEnvironment(settings.EnvironmentFile)
+        {
+            Defaults = [.. PacemakerEnvironment.ForAgents(new HostReader())],
+        };
         var test = new FenceTest(
-            new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()), AgentInspection.DescriptionsOf(settings));
+            new FenceAgents(settings.FenceDirectory, settings.OpenSecrets()) { Site = site },
+            AgentInspection.DescriptionsOf(settings));
         var (nodes, findings) = (configuration.Nodes.Select(node => node.Name).ToList(), new List<TakeoverFinding>());
         foreach (var node in nodes.Where(node => node != settings.Name))
         {

@@ -110,6 +110,9 @@ public sealed record FenceRequest
     /// <summary>True to fail without contacting the device unless the agent's metadata shows that it reads and switches
     /// power.</summary>
     public bool NeedsPowerSwitch { get; init; }
+
+    /// <summary>How often the agent may be called within the timeout, until it succeeds.</summary>
+    public int Tries { get; init; } = 1;
 }
 
 /// <summary>The result of one call of a fence agent.</summary>
@@ -121,6 +124,9 @@ public sealed record FenceResult(bool Succeeded, string Text, string Output, Tim
 {
     /// <summary>The <see cref="Text"/> of a status query whose target is powered off.</summary>
     public const string Off = "off";
+
+    /// <summary>True if the agent was not called, because it does not read and switch power.</summary>
+    public bool IsUnsupported { get; init; }
 
     /// <summary>True if a status query has found its target powered off.</summary>
     public bool IsOff => Succeeded && Text == Off;

@@ -19,12 +19,37 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
     /// <summary>The directory of the fence agents on most systems.</summary>
     public const string DefaultDirectory = "/usr/sbin";
 
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
+
     private readonly HashSet<string> _watched = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Capabilities> _known = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
 
+    /// <summary>The variables that the site adds.</summary>
+    public AgentEnvironment Site { get; init; } = AgentEnvironment.None;
+
     /// <inheritdoc/>
     public async Task<FenceResult> Run(FenceRequest request, CancellationToken cancel)
+    {
+        var result = await Try(request, cancel);
+        for (var tries = 1; tries < request.Tries && result is { Succeeded: false, IsUnsupported: false }; tries++)
+        {
+            // A try that cannot finish in the remaining time would leave a session open on the device.
+            var (spent, last) = (result.Took + s_retryPause, result.Took / tries);
+            if (spent + last >= request.Timeout)
+            {
+                break;
+            }
+
+            await Task.Delay(s_retryPause, TimeProvider.System, cancel);
+            var again = await Try(request with { Timeout = request.Timeout - spent }, cancel);
+            result = again with { Took = spent + again.Took };
+        }
+
+        return result;
+    }
+
+    private async Task<FenceResult> Try(FenceRequest request, CancellationToken cancel)
     {
         if (FencingDevices.IsWatchdog(request.Agent))
         {
@@ -38,7 +63,10 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
         if (request.NeedsPowerSwitch
             && await LoadCapabilities(request.Agent, request.Timeout, cancel) is not { IsPowerSwitch: true })
         {
-            return new FenceResult(false, $"{request.Agent.Type} does not offer the actions status, on, off and reboot", "", TimeSpan.Zero);
+            return new FenceResult(false, $"{request.Agent.Type} does not offer the actions status, on, off and reboot", "", TimeSpan.Zero)
+            {
+                IsUnsupported = true,
+            };
         }
 
         // Try the action before fetching the agent's metadata, which would delay fencing by about a second. The
@@ -82,14 +110,10 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
                 && (SecretChecks.IsSecret(pair.Key) || request.Parameters.GetValueOrDefault(pair.Key) != pair.Value))
             .Select(pair => pair.Value).OrderByDescending(value => value.Length).ToList();
         request = request with { Parameters = parameters };
-        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
-        {
-            ["PATH"] = AgentPaths.SearchPath,
-            ["LC_ALL"] = "C",
+        var environment = Site.Variables();
 
-            // With this, the packaged agents turn off their own short timeouts, so that only the cluster's applies.
-            ["PCMK_service"] = "pacemaker-fenced",
-        };
+        // With this, the packaged agents turn off their own short timeouts, so that only the cluster's applies.
+        environment["PCMK_service"] = "pacemaker-fenced";
         var end = await ChildProcess.Run(path, [path], environment, InputOf(request, known), request.Timeout, cancel);
 
         // An agent that cannot run a helper program prints that program's command line, including passwords.
@@ -143,6 +167,7 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
                         Action = OperationName.Monitor,
                         Parameters = request.Parameters,
                         Timeout = request.Timeout,
+                        Tries = FencingDevices.RetriesOf(OperationName.Monitor, request.Parameters),
                     },
                     cancel);
                 if (result.Succeeded)

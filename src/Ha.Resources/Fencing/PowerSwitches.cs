@@ -6,8 +6,8 @@ namespace Ha.Resources.Fencing;
 /// an SBD slot or a switch port. <see cref="FenceAgents"/> also checks each agent's metadata.</summary>
 public static class PowerSwitches
 {
-    // These count a guest as off that they cannot find, or whose hypervisor is offline.
-    private static readonly string[] s_unreliableAgents = ["fence_zvmip", "fence_skalar"];
+    // These count a guest as off that they cannot find, or whose hypervisor is offline. fence_kdump only listens.
+    private static readonly string[] s_unreliableAgents = ["fence_zvmip", "fence_skalar", "fence_kdump"];
 
     private static readonly string[] s_unreliableParameters =
         ["missing_as_off", "missing-as-off", "network_fencing", "network-fencing"];
@@ -25,6 +25,12 @@ public static class PowerSwitches
             && !s_unreliableAgents.Contains(agent)
             && !s_unreliableParameters.Any(name => BooleanText.IsTrue(device.Parameters.EffectiveValue(name)));
     }
+
+    /// <summary>True if the cluster checks a device's answer about a running node regularly.</summary>
+    public static bool IsAsked(Configuration configuration, string deviceId, string target) =>
+        configuration.IsFencingEnabled && configuration.Nodes.Any(node => node.Name == target)
+        && LevelsOf(configuration, target, []).SelectMany(level => level)
+            .Any(device => device.Id == deviceId && DeviceMonitor.Of(configuration, device) is not null);
 
     /// <summary>Returns the power switches of each fencing level that has any. A host may have two power supplies, so
     /// it is off only if all switches of one level say so.</summary>

@@ -77,6 +77,15 @@ public sealed record FencingFaults
     /// "off" and success, and switches no host.</summary>
     public bool ControlsOtherMachine { get; init; }
 
+    /// <summary>The host that the device switches instead of its target; empty for none.</summary>
+    public string Controls { get; init; } = "";
+
+    /// <summary>True if the device reports the right status, and success for a switch that it does not make.</summary>
+    public bool OnlyPretends { get; init; }
+
+    /// <summary>The extra time before the device answers a status query.</summary>
+    public TimeSpan StatusDelay { get; init; }
+
     /// <summary>True if the device completes a request even after the requesting daemon has died or canceled
     /// it.</summary>
     public bool IgnoresCancellation { get; init; }

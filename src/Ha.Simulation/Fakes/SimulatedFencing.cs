@@ -25,11 +25,18 @@ internal sealed class SimulatedFencing(
             return new FenceResult(true, request.Action == "status" ? FenceResult.Off : "", "", s_statusTime);
         }
 
+        request = now.Controls is [_, ..] other ? request with { Target = other } : request;
         if (request.Action == "status")
         {
-            await scheduler.Delay(s_statusTime, CancellationToken.None);
+            await scheduler.Delay(s_statusTime + now.StatusDelay, CancellationToken.None);
             var isOn = power.IsOn(request.Target) && now.ReportsOff != request.Target;
-            return new FenceResult(!now.IsDead, isOn ? "" : FenceResult.Off, "", s_statusTime);
+            return new FenceResult(!now.IsDead, isOn ? "" : FenceResult.Off, "", s_statusTime + now.StatusDelay);
+        }
+
+        if (now.OnlyPretends)
+        {
+            await scheduler.Delay(s_statusTime, CancellationToken.None);
+            return new FenceResult(true, "", "", s_statusTime);
         }
 
         var isCut = request.Action is "off" or "reboot";

@@ -1,3 +1,4 @@
+using System.Text;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
@@ -59,6 +60,42 @@ public sealed class FenceAgentTests : IDisposable
         var result = await new FenceAgents(_folder.Path, new SecretStore(_folder.File("secrets"), null)).Run(
             Request("status", "n1", [], null) with { NeedsPowerSwitch = true }, CancellationToken.None);
         Assert.Equal((isAsked, isAsked), (result.IsOff, File.Exists(_folder.File("asked"))));
+    }
+
+    [Theory]
+    [InlineData(2, "pcmk_monitor_retries=1", 1)]
+    [InlineData(2, "ip=a", 0)]
+    [InlineData(3, "ip=a", 1)]
+    [InlineData(3, "pcmk_monitor_retries=4", 0)]
+    public async Task A_monitor_is_retried(int firstSuccess, string parameter, int exitCode)
+    {
+        Agent($"grep -q action=monitor || exit 1\necho >> {_folder.File("calls")}\n[ $(wc -l < {_folder.File("calls")}) = {firstSuccess} ]\n");
+        var request = new AgentRequest
+        {
+            ResourceId = "power",
+            Agent = Request("monitor", "", [], null).Agent,
+            Action = "monitor",
+            Node = "n1",
+            Interval = TimeSpan.FromMinutes(1),
+            Timeout = TimeSpan.FromMinutes(1),
+            Parameters = ValueMap<string>.Empty.SetItem(parameter.Split('=')[0], parameter.Split('=')[1]),
+        };
+        var agents = new FenceAgents(_folder.Path, new SecretStore(_folder.File("secrets"), null));
+        Assert.Equal(exitCode, (await agents.Run(request, CancellationToken.None)).ExitCode);
+    }
+
+    [Fact]
+    public async Task An_agent_gets_the_current_variables_of_the_site()
+    {
+        Agent("echo \"$https_proxy $PCMK_service\"\n");
+        var agents = new FenceAgents(_folder.Path, new SecretStore(_folder.File("secrets"), null))
+        {
+            Site = new(_folder.File("env")),
+        };
+        Assert.Equal("pacemaker-fenced", (await agents.Run(Request("off", "n1", [], null), CancellationToken.None)).Text);
+        await File.WriteAllTextAsync(_folder.File("env"), "https_proxy=http://p:3128\r\nwrong\r\nPCMK_service=x", Encoding.Unicode);
+        Assert.Equal(
+            "http://p:3128 pacemaker-fenced", (await agents.Run(Request("off", "n1", [], null), CancellationToken.None)).Text);
     }
 
     [Fact]

@@ -41,6 +41,9 @@ public sealed class ConditionTests
         ["watchdog-missing/n3"] = File("fencing.power.targets = [n1, n2], cluster.properties.fencing-watchdog-timeout = 30s"),
         ["fence-device-missing"] = Commands("meta power target-role Stopped", "meta power target-role -"),
         ["fence-device-wrong/power/n3"] = Wrong("power"),
+        ["fence-status-failed/power/n3"] = new(
+            world => world.Apply(new UnreadableStatus("power", "n3", "n1", "no such plug").Store()),
+            world => world.Apply(new UnreadableStatus("power", "n3", "n1", "").Remove(world.Cib.Configuration))),
         ["guest-on-other-hypervisor/a/n3"] = Wrong("a") with { More = "fencing { a.agent = fence_virsh, b.agent = fence_virsh }" },
         ["sbd-failed/n3"] = Attribute(SbdReport.Attribute, "sbd is not running"),
         ["node-not-unfenced/n3"] = new(FailUnfencing, world => world.Configure("")),

@@ -18,6 +18,9 @@ public sealed class LsbAgents(
     /// <summary>The directory of the init scripts on most systems.</summary>
     public const string DefaultDirectory = "/etc/init.d";
 
+    /// <summary>The variables that the site adds.</summary>
+    public AgentEnvironment Site { get; init; } = AgentEnvironment.None;
+
     /// <summary>True if a usable init script with this name exists.</summary>
     public bool Has(string type) => AgentPaths.Find(directory, type).Error.Length == 0;
 
@@ -42,14 +45,11 @@ public sealed class LsbAgents(
                 OperationStatus.Done, 3, $"init scripts do not support the action {SafeText.Of(request.Action)}", TimeSpan.Zero);
         }
 
-        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
-        {
-            ["PATH"] = AgentPaths.SearchPath,
-            ["LC_ALL"] = "C",
-            ["HOME"] = "/root",
-            // Without this variable, some scripts delegate to systemctl instead of managing the service themselves.
-            ["SYSTEMCTL_SKIP_REDIRECT"] = "1",
-        };
+        var environment = Site.Variables();
+        environment.TryAdd("HOME", "/root");
+
+        // Without this variable, some scripts delegate to systemctl instead of managing the service themselves.
+        environment["SYSTEMCTL_SKIP_REDIRECT"] = "1";
         if (journal is not null)
         {
             await journal.WaitForLeftovers(request.ResourceId, cancel);

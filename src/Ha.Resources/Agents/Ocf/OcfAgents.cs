@@ -26,6 +26,9 @@ public sealed partial class OcfAgents(
     /// <summary>OCF_ROOT on most systems.</summary>
     public const string DefaultRoot = "/usr/lib/ocf";
 
+    /// <summary>The variables that the site adds.</summary>
+    public AgentEnvironment Site { get; init; } = AgentEnvironment.None;
+
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
@@ -58,12 +61,12 @@ public sealed partial class OcfAgents(
     /// parameter is invalid, otherwise empty.</summary>
     internal string BuildEnvironment(AgentRequest request, out Dictionary<string, string> environment)
     {
-        environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        var site = Site.Variables();
+        environment = new Dictionary<string, string>(site, StringComparer.Ordinal)
         {
-            ["PATH"] = $"{toolDirectory}:{AgentPaths.SearchPath}",
+            ["PATH"] = $"{toolDirectory}:{site["PATH"]}",
             ["HA_SBIN_DIR"] = toolDirectory,
-            ["LC_ALL"] = "C",
-            ["HOME"] = "/root",
+            ["HOME"] = site.GetValueOrDefault("HOME", "/root"),
             ["HA_RSCTMP"] = "/run/resource-agents",
             ["OCF_ROOT"] = root,
             ["OCF_RA_VERSION_MAJOR"] = "1",

@@ -1,0 +1,127 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Ha.Hocon;
+
+namespace Ha.Resources.Agents;
+
+/// <summary>The variables that a site adds to the environment of OCF agents, init scripts and fence agents, such as a
+/// proxy. The file has the format of systemd's <c>EnvironmentFile</c>, like <c>/etc/default/pacemaker</c>.</summary>
+/// <remarks>Agents inherit nothing from the daemon. A proxy that was set for its alerts would otherwise also get the
+/// requests to a BMC.</remarks>
+/// <param name="path">The file, which need not exist.</param>
+public sealed partial class AgentEnvironment(string path)
+{
+    /// <summary>The path of the file unless node.conf names another.</summary>
+    public const string DefaultPath = "/etc/ha/agents.env";
+
+    private const int MaxBytes = 64 * 1024;
+    private const string Code = "HA3009";
+
+    /// <summary>An environment without a file.</summary>
+    public static AgentEnvironment None { get; } = new("");
+
+    /// <summary>Assignments that precede those of the file.</summary>
+    public IReadOnlyList<(string Name, string Value)> Defaults { get; init; } = [];
+
+    /// <summary>Returns the variables that every agent starts with. The file is read each time, so a change needs no
+    /// restart. An invalid line is left out, because it must not prevent a fencing.</summary>
+    public Dictionary<string, string> Variables()
+    {
+        var variables = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["PATH"] = AgentPaths.SearchPath,
+            ["LC_ALL"] = "C",
+        };
+        foreach (var (name, value) in Defaults.Concat(Read(new DiagnosticList())))
+        {
+            variables[name] = value;
+        }
+
+        return variables;
+    }
+
+    /// <summary>Returns the file's assignments in order, and reports its invalid lines.</summary>
+    public List<(string Name, string Value)> Read(DiagnosticList diagnostics)
+    {
+        if (!Path.Exists(path))
+        {
+            return [];
+        }
+
+        if (RegularFile.Read(path, MaxBytes, out var file) is { Length: > 0 } refusal)
+        {
+            diagnostics.Warning(Code, new Position(path, 1, 1), $"the file {refusal}", "agents get none of its variables");
+            return [];
+        }
+
+        return Parse(path, BomText.Of(file!.Bytes), diagnostics);
+    }
+
+    /// <summary>Returns the assignments of a text in order, and reports its invalid lines.</summary>
+    public static List<(string Name, string Value)> Parse(string file, string text, DiagnosticList diagnostics)
+    {
+        List<(string, string)> assignments = [];
+        foreach (var (index, line) in text.ReplaceLineEndings("\n").Split('\n').Index())
+        {
+            if (line.TrimStart() is [] or ['#' or ';', ..])
+            {
+                continue;
+            }
+
+            // A message never shows the line, which may have a password.
+            var match = Assignment().Match(line);
+            if (!match.Success)
+            {
+                diagnostics.Warning(
+                    Code, new Position(file, index + 1, 1), "this line sets no variable, and is ignored", "write NAME=VALUE");
+            }
+            else if (Unquoted(match.Groups[2].Value) is { } value)
+            {
+                assignments.Add((match.Groups[1].Value, value));
+            }
+            else
+            {
+                diagnostics.Warning(
+                    Code, new Position(file, index + 1, match.Groups[2].Index + 1),
+                    $"the value of {match.Groups[1].Value} is ignored, because it has an unclosed quote or a control character, or ends with a backslash",
+                    "write the whole value on one line, in single quotes");
+            }
+        }
+
+        return assignments;
+    }
+
+    /// <summary>Returns the line that <see cref="Parse"/> reads as this assignment.</summary>
+    public static string LineOf(string name, string value) => $"{name}=\"{Special().Replace(value, @"\$0")}\"\n";
+
+    // Source: systemd.exec(5), EnvironmentFile=. Quotes count only at the start of a value, and nothing is expanded.
+    private static string? Unquoted(string text)
+    {
+        var quote = text is ['"' or '\'', ..] ? text[0] : '\0';
+        var value = new StringBuilder();
+        for (var at = quote == '\0' ? 0 : 1; at < text.Length; at++)
+        {
+            var letter = text[at];
+            if ((char.IsControl(letter) && letter != '\t') || (letter == '\\' && at == text.Length - 1))
+            {
+                return null;
+            }
+
+            if (letter == quote)
+            {
+                return text[(at + 1)..].TrimStart() is [] or ['#', ..] ? value.ToString() : null;
+            }
+
+            var isEscape = letter == '\\' && (quote == '\0' || (quote == '"' && Special().IsMatch($"{text[at + 1]}")));
+            value.Append(isEscape ? text[++at] : letter);
+        }
+
+        return quote == '\0' ? value.ToString() : null;
+    }
+
+    [GeneratedRegex(@"^\s*(?:export\s+)?([A-Za-z_][A-Za-z0-9_]*)\s*=\s*(.*\S)?\s*$", RegexOptions.NonBacktracking)]
+    private static partial Regex Assignment();
+
+    [GeneratedRegex(@"[""\\$`]")]
+    private static partial Regex Special();
+}
