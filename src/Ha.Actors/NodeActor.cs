@@ -173,7 +173,7 @@ public sealed class NodeActor : UntypedActor
     private static IEnumerable<ReportSource> NetworkSources(NodePorts ports) => ports switch
     {
         { Network: { } network, Probes: { } probes } =>
-            [ThirdParties.Source(network), HolderSource.Of(network, probes)],
+            [ThirdParties.Source(network), HolderSource.Of(network, probes), HolderSource.OfClaims(network)],
         { Network: { } network } => [ThirdParties.Source(network)],
         _ => [],
     };

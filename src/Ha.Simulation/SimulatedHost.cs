@@ -63,6 +63,9 @@ public sealed class SimulatedHost(string name, uint number, SimulatedDisk disk, 
     /// <summary>True if the gateway answers this host's pings.</summary>
     public bool ReachesGateway { get; set; } = true;
 
+    /// <summary>False if the host has no route through the gateway, which it can still ping.</summary>
+    public bool HasDefaultRoute { get; set; } = true;
+
     /// <summary>The share of a burst of pings that the gateway does not answer.</summary>
     public int LostPingPercent { get; set; }
 

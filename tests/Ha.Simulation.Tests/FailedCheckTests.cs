@@ -65,6 +65,26 @@ public sealed class FailedCheckTests : IDisposable
         Assert.Equal((1, "n1"), (_scene.Moves, Service.Holder));
     }
 
+    [Theory]
+    [InlineData("route", "n2", true, 1), InlineData("route", "n1 n2", true, 0), InlineData("route", "n1", true, 0)]
+    [InlineData("pings", "n2", false, 1), InlineData("pings", "n2", true, 0), InlineData("pings", "n1 n2", false, 0)]
+    public void A_service_leaves_a_node_that_alone_has_lost_its_gateway_unless_clients_are_served(
+        string lost, string hosts, bool hasClients, int moves)
+    {
+        Start(2, hasClients);
+        _scene.Wait(20);
+        foreach (var host in hosts.Split(' ').Select(name => _scene.Cluster[name]))
+        {
+            (host.HasDefaultRoute, host.ReachesGateway) = (lost != "route", lost != "pings");
+        }
+
+        _scene.Wait(45);
+        Assert.Equal((moves, hosts == "n1 n2" ? "HEALTHY" : "DEGRADED"), (_scene.Moves, _scene.Status.State));
+        _scene.Cluster.Hosts.ToList().ForEach(host => (host.HasDefaultRoute, host.ReachesGateway) = (true, true));
+        _scene.Wait(45);
+        Assert.Equal("", Problems);
+    }
+
     [Fact]
     public void A_service_goes_on_to_a_node_that_it_has_not_tried()
     {
@@ -115,6 +135,17 @@ public sealed class FailedCheckTests : IDisposable
         Assert.Contains(ServiceNetwork.OtherMac, _scene.Status.Attention[0].Text, StringComparison.Ordinal);
         Service.HasDuplicateAddress = false;
         _scene.Wait(20);
+        Assert.Equal((0, ""), (_scene.Moves, Problems));
+    }
+
+    [Fact]
+    public void Another_machine_with_the_address_is_named_although_the_check_passes()
+    {
+        Start(2, hasClients: true).Service.HasUnusedDuplicate = true;
+        _scene.Wait(30);
+        Assert.Equal((0, "address-conflict/vip"), (_scene.Moves, Problems));
+        Service.HasUnusedDuplicate = false;
+        _scene.Wait(30);
         Assert.Equal((0, ""), (_scene.Moves, Problems));
     }
 

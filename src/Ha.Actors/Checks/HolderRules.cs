@@ -23,17 +23,23 @@ internal static class HolderRules
 
     /// <summary>False if there is certainly nothing to observe. It is quicker than <see cref="ToObserve"/>.</summary>
     public static bool MayHaveFailure(Cib cib, string self) => RemoteChecks.HasAnyFailure(cib)
+        || ClaimsOn(cib, self).Length > 0
         || ResourceReadiness.Report.Of(cib.Status.Find(self))?.Values.Any(one => one.IsStillUnreachable) is true;
 
-    /// <summary>Returns the services that this node runs and must observe.</summary>
-    public static IEnumerable<(ServiceEndpoint Endpoint, ServiceRun Run)> ToObserve(Cib cib, string self) =>
+    /// <summary>Returns the checked services that this node runs.</summary>
+    public static IEnumerable<(ServiceEndpoint Endpoint, ServiceRun Run)> RunsOn(Cib cib, string self) =>
         from endpoint in ServiceEndpoint.AllOf(cib.Configuration).Values
         where !endpoint.IsBalancer && ActivityChecks.On(cib.Status.Find(self), endpoint.Resource) != Activity.Stopped
         let run = RemoteChecks.RunOf(cib, endpoint)
-        where run?.Node == self && (RemoteChecks.FailuresOf(cib, endpoint, run).Count > 0
-            || RemoteChecks.HasLostCheckers(cib, endpoint, run)
-            || HolderFinding.Of(cib, endpoint, run) is { Verdict: HolderFinding.Duplicate })
+        where run?.Node == self
         select (endpoint, run);
+
+    /// <summary>Returns those of them that it must observe.</summary>
+    public static IEnumerable<(ServiceEndpoint Endpoint, ServiceRun Run)> ToObserve(Cib cib, string self) =>
+        RunsOn(cib, self).Where(one => RemoteChecks.FailuresOf(cib, one.Endpoint, one.Run).Count > 0
+            || RemoteChecks.HasLostCheckers(cib, one.Endpoint, one.Run)
+            || ClaimsOn(cib, self).Contains(one.Endpoint.Resource)
+            || HolderFinding.Of(cib, one.Endpoint, one.Run) is { Verdict: HolderFinding.Duplicate });
 
     /// <summary>Returns the next finding about a run.</summary>
     public static HolderFinding Conclude(Cib cib, ServiceEndpoint endpoint, ServiceRun run, HolderEvidence evidence)
@@ -87,4 +93,7 @@ internal static class HolderRules
             .ConvertAll(one => one.Result.Stage == RemoteChecks.Connect ? AddressOf(one.Node) : null);
         return addresses.Contains(null) ? [] : [.. addresses.OfType<string>()];
     }
+
+    private static string[] ClaimsOn(Cib cib, string self) =>
+        cib.Status.Find(self)?.Attributes.FindFirst(HolderFinding.ClaimsAttribute)?.Value?.Split(' ') ?? [];
 }

@@ -15,6 +15,7 @@ internal static class HolderSource
     private const int MaxObserved = 16;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_claimInterval = TimeSpan.FromSeconds(20);
 
     /// <summary>Returns the source of this node's <see cref="HolderFinding"/>s.</summary>
     public static ReportSource Of(IHostNetwork network, IServiceProbes probes) =>
@@ -25,6 +26,24 @@ internal static class HolderSource
                 || (HolderRules.MayHaveFailure(view.Cib, view.Self)
                     && HolderRules.ToObserve(view.Cib, view.Self).Any())),
         };
+
+    /// <summary>Returns the source that looks for duplicates of this node's addresses. The checking nodes keep their
+    /// neighbor entries, so their checks pass while new clients reach the other machine.</summary>
+    public static ReportSource OfClaims(IHostNetwork network) =>
+        new ReportSource.Observed(HolderFinding.ClaimsAttribute, view => ObserveClaims(network, view))
+        {
+            Interval = s_claimInterval,
+            IsNeeded = view => view.IsActive && (ReportRules.Published(view, HolderFinding.ClaimsAttribute) is not null
+                || ServiceEndpoint.AllOf(view.Cib.Configuration).Count > 0),
+        };
+
+    private static async Task<string?> ObserveClaims(IHostNetwork network, ReplicaView view)
+    {
+        var own = HolderRules.RunsOn(view.Cib, view.Self).Select(one => one.Endpoint).Take(MaxObserved).ToList();
+        var answers = await Task.WhenAll(own.Select(endpoint => network.IsClaimed(endpoint.Check.Address!)));
+        return string.Join(' ', own.Where((_, index) => answers[index]).Select(endpoint => endpoint.Resource))
+            is [_, ..] names ? names : null;
+    }
 
     private static async Task<string?> Observe(IHostNetwork network, IServiceProbes probes, ReplicaView view)
     {

@@ -41,11 +41,11 @@ internal static class ReachRules
         select ResourceReadiness.NotReady($"its check of {one.Endpoint.Resource} fails, and another node's did not: {own.Reason}")
             with { FailsCheck = true }).FirstOrDefault();
 
-    /// <summary>Returns the entry of an address on a node that loses packets to all others, or null.</summary>
-    public static ResourceReadiness? OfPacketLoss(ReadinessInput input) =>
-        PacketLossReport.IsAtFault(input.Cib, input.Self)
+    /// <summary>Returns the entry of an address on a node whose own network has a fault, or null.</summary>
+    public static ResourceReadiness? OfOwnNetwork(ReadinessInput input) =>
+        NetworkFault(input.Cib, input.Self) is { } fault
         && VirtualAddresses.Of(input.Cib.Configuration.WithTemplate(input.Primitive)).Any()
-            ? new(ReadinessStates.NotReady, "it loses packets to all other nodes", MustLeave: true) : null;
+            ? new(ReadinessStates.NotReady, fault, MustLeave: true) : null;
 
     /// <summary>Returns the state after an observation.</summary>
     public static ReadinessState After(ReadinessState state, ReadinessInput input, TimeSpan now)
@@ -76,6 +76,13 @@ internal static class ReachRules
         return Others(input).FirstOrDefault(node =>
             ResourceReadiness.Of(node, input.Primitive.Id) is { IsStillUnreachable: true, IsFirstTried: true })?.Name;
     }
+
+    private static string? NetworkFault(Cib cib, string self) =>
+        PacketLossReport.IsAtFault(cib, self) ? "it loses packets to all other nodes"
+        : ThirdPartyReport.Of(cib.Status.Find(self)) is not { } own
+            || !ThirdPartyReport.StillWithGateway(cib, own).Any() ? null
+        : own.Gateway == GatewayStates.NoRoute ? "it has lost its default route"
+        : own.ServesNobody ? "its gateway has stopped answering it, and no client was served" : null;
 
     private static ResourceReadiness Finding(ReadinessInput input, string failure)
     {

@@ -77,7 +77,7 @@ internal static class ReadinessMachine
             MayBeRepaired = state.MayBeRepaired || found.IsNotReady || HaveChanged(state.Entry?.Digests, found.Digests),
         };
         var isChanging = next.Damping.IsChanging(input.Found, now);
-        var ofNetwork = next.Unreachable ?? ReachRules.OfFailingChecker(input) ?? ReachRules.OfPacketLoss(input);
+        var ofNetwork = next.Unreachable ?? ReachRules.OfFailingChecker(input) ?? ReachRules.OfOwnNetwork(input);
         var entry = (found.IsNotReady ? null : ofNetwork) ?? found with { IsChanging = isChanging };
         var hasStoppedCopy = now - next.CopyStoppedAt < s_copyReportTime;
         var isWatched = isChanging || next.StopCopyAt is not null || IsFailingElsewhere(input) || entry.MustLeave;

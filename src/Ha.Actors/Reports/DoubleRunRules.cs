@@ -17,6 +17,9 @@ internal static class DoubleRunRules
     // Longer than a probe takes. A later probe follows a cleanup, and says nothing about the split.
     private const int ProbeSeconds = 300;
 
+    // Two nodes that lose each other again so soon may not have stopped their second copies in between.
+    private const int BriefMeetingSeconds = 30;
+
     private const int MaxNamed = 50;
 
     /// <summary>Returns the source of one daemon's <see cref="DoubleRun"/>.</summary>
@@ -32,7 +35,8 @@ internal static class DoubleRunRules
     {
         if (view.AssumedOff is { } assumed)
         {
-            var report = known is { Report.Until: 0 } ? known.Report : new(assumed.Since, 0, []);
+            var isSame = known?.Report.Until is { } end && (end == 0 || assumed.Since - end < BriefMeetingSeconds);
+            var report = isSame ? known!.Report with { Until = 0 } : new(assumed.Since, 0, []);
             return new(report, view.Cib.Status.Find(view.Self));
         }
 

@@ -1,5 +1,7 @@
+using System.Net;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Network;
@@ -10,12 +12,16 @@ namespace Ha.Actors.Reports;
 internal static class ThirdParties
 {
     private const int ObservationsBetweenBursts = 30;
+    private const int ObservationsWithoutClients = 2;
+    private const int MaxWatched = 4;
 
     // Below the delay of a warning, so that the nodes agree before an alert is due.
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
     // A node without a third party looks for new neighbors this often. It pings the same ones only in each interval.
     private static readonly TimeSpan s_searchInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan s_lossInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the source of this node's <see cref="ThirdPartyReport"/>.</summary>
     public static ReportSource Source(IHostNetwork network)
@@ -24,7 +30,7 @@ internal static class ThirdParties
         return new ReportSource.Observed(ThirdPartyReport.Attribute, view => Observe(network, view, search))
         {
             Interval = s_interval,
-            PauseAfter = _ => search.IsOn ? s_searchInterval : null,
+            PauseAfter = _ => search.IsOn ? s_searchInterval : search.HasLoss ? s_lossInterval : null,
             IsNeeded = view => view.IsActive && ThirdPartyRules.AppliesTo(view.Cib.Configuration, view.Self),
         };
     }
@@ -62,18 +68,41 @@ internal static class ThirdParties
         var candidates = ThirdPartyRules.Candidates(view.Cib, view.Self, found);
         var isRepeat = search.IsOn && candidates == search.Asked && ++search.Rounds * s_searchInterval < s_interval;
         var answers = isRepeat ? [] : await Task.WhenAll(candidates.Select(one => Ask(network, view.Cib, one)));
-        var report = ThirdPartyRules.Next(
-            view.Cib, view.Self, found, [.. candidates.Zip(answers).Where(one => one.Second).Select(one => one.First)]);
+        var answered = candidates.Zip(answers).Where(one => one.Second).Select(one => one.First).ToValueList();
+        var report = ThirdPartyRules.Next(view.Cib, view.Self, found, answered)
+            with { Gateway = ThirdPartyRules.GatewayOf(view.Cib, view.Self, found, answered) };
         search.IsOn = report.Known is [] && ThirdPartiesOption.Of(view.Cib.Configuration) is null;
         (search.Asked, search.Rounds) = (candidates, isRepeat ? search.Rounds : 0);
+        report = await WithClients(network, view, report, search);
         return (await WithBurst(network, view, report, search)).ToText();
+    }
+
+    // A firewall may drop only the pings. If the gateway is silent for all nodes, their reports agree by the second
+    // observation.
+    private static async Task<ThirdPartyReport> WithClients(
+        IHostNetwork network, ReplicaView view, ThirdPartyReport report, Search search)
+    {
+        if (report.Gateway != GatewayStates.Silent || !ThirdPartyReport.StillWithGateway(view.Cib, report).Any())
+        {
+            search.WithoutClients = 0;
+            return report;
+        }
+
+        var nodes = ThirdPartyRules.OfNodes(view.Cib).ToValueList();
+        var seen = await Task.WhenAll(ServiceEndpoint.AllOf(view.Cib.Configuration).Values
+            .Where(one => RemoteChecks.RunOf(view.Cib, one)?.Node == view.Self).Take(MaxWatched)
+            .Select(one => network.Watch(new IPEndPoint(one.Check.Address!, one.Check.Port!.Value), nodes)));
+        search.WithoutClients = seen.Any(one => one.IsServed) ? 0 : search.WithoutClients + (seen is [] ? 0 : 1);
+        return report with { ServesNobody = search.WithoutClients >= ObservationsWithoutClients };
     }
 
     private static async Task<ThirdPartyReport> WithBurst(
         IHostNetwork network, ReplicaView view, ThirdPartyReport report, Search search)
     {
         var steady = ThirdPartyRules.SteadyOf(view.Cib, view.Self);
-        if (steady is not null && view.PeerProblems.Any(one => one.Kind == PeerProblemKind.PacketLoss))
+        search.HasLoss = view.PeerProblems.Any(one => one.Kind == PeerProblemKind.PacketLoss)
+            || PacketLossReport.ReportedBy(view.Cib, view.Self).Any();
+        if (steady is not null && search.HasLoss)
         {
             return report with { Steady = steady, LosesPings = await Burst(network, steady) == Reach.Partly };
         }
@@ -99,6 +128,10 @@ internal static class ThirdParties
     private sealed class Search
     {
         public bool IsOn { get; set; }
+
+        public bool HasLoss { get; set; }
+
+        public int WithoutClients { get; set; }
 
         public ValueList<string> Asked { get; set; }
 

@@ -75,6 +75,22 @@ internal static class ThirdPartyRules
         return new(own, [.. known], Answers: false, mayBeOwnFault ? last.Peers : []);
     }
 
+    /// <summary>Returns the <see cref="ThirdPartyReport.Gateway"/> after the candidates have been pinged.</summary>
+    public static string? GatewayOf(Cib cib, string self, ClientNetwork network, ValueList<string> answered)
+    {
+        var last = ThirdPartyReport.Of(cib.Status.Find(self))?.Gateway;
+        if (network.Gateways.IsEmpty)
+        {
+            return last is null || ManagesRoutes(cib.Configuration) ? null : GatewayStates.NoRoute;
+        }
+
+        // The addresses that an administrator has named stand for the gateway.
+        var named = ThirdPartiesOption.Of(cib.Configuration);
+        return answered.Intersect(named ?? network.Gateways).Any() ? GatewayStates.Answers
+            : last is GatewayStates.Answers or GatewayStates.Silent && named is not [] ? GatewayStates.Silent
+            : GatewayStates.NeverAnswered;
+    }
+
     /// <summary>Returns the addresses whose silence would show that the node is cut off.</summary>
     public static ValueList<string> ForRace(Cib cib, string self) =>
         ThirdPartyReport.ReachOf(cib, self) == Reach.Unknown ? [] : StillValid(cib, self);
@@ -87,6 +103,10 @@ internal static class ThirdPartyRules
     /// <summary>Returns what the answers to a burst show.</summary>
     public static Reach ReachOf(int answers) =>
         answers == 0 ? Reach.No : BurstPings - answers >= MinLostPings ? Reach.Partly : Reach.Yes;
+
+    private static bool ManagesRoutes(Configuration configuration) =>
+        configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Any(one => configuration.WithTemplate(one).Agent?.Type is "Route");
 
     // The option may have changed, or an address may have turned out to be a node's.
     private static ValueList<string> StillValid(Cib cib, string self)

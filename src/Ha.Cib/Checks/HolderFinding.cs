@@ -14,6 +14,10 @@ public sealed record HolderFinding(string Run, string Verdict, string Mac = "", 
     /// <summary>The name of the node attribute.</summary>
     public const string Attribute = "#holder-findings";
 
+    /// <summary>The node attribute with the services whose address another machine has claimed, separated by
+    /// spaces.</summary>
+    public const string ClaimsAttribute = "#address-claims";
+
     /// <summary>Clients are served, so the check is what fails.</summary>
     public const string Serves = "serves";
 

@@ -30,6 +30,11 @@ public static class PacketLossReport
             && others.Exists(one => others.Exists(other => other.Name != one.Name && !IsLossy(one, other)));
     }
 
+    /// <summary>Returns the members that report loss on their path to a node. Loss in one direction shows mostly at
+    /// the sender.</summary>
+    public static IEnumerable<string> ReportedBy(Cib cib, string node) => cib.Status.Nodes
+        .Where(state => state.IsMember == true && PeersOf(state).Contains(node)).Select(state => state.Name);
+
     private static bool IsLossy(NodeState one, NodeState other) =>
         PeersOf(one).Contains(other.Name) || PeersOf(other).Contains(one.Name);
 

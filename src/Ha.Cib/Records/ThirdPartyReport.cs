@@ -20,6 +20,16 @@ public enum Reach
     Partly,
 }
 
+/// <summary>What a node knows about the gateway of its clients' network. The values are a stored format.</summary>
+public static class GatewayStates
+{
+    /// <summary>The node has a route through it, and it answers pings, or never has.</summary>
+    public const string Answers = "answers", NeverAnswered = "never-answered";
+
+    /// <summary>It no longer answers, or the route through it is gone.</summary>
+    public const string Silent = "silent", NoRoute = "no-route";
+}
+
 /// <summary>The third parties that a node pings to find out whether it can serve clients. It is a stored
 /// format.</summary>
 /// <param name="Own">The node's addresses on the clients' network, which are no third parties for its peers.</param>
@@ -29,8 +39,11 @@ public enum Reach
 /// <param name="Steady">An address that has answered a whole burst of pings. Many routers limit their rate, so only
 /// such a one can show that packets are lost.</param>
 /// <param name="LosesPings">True if that address showed so while the node was also losing packets to a peer.</param>
+/// <param name="Gateway">One of the <see cref="GatewayStates"/>; null if the node has never had a gateway.</param>
+/// <param name="ServesNobody">True if no client was served here after the gateway had stopped answering.</param>
 public sealed record ThirdPartyReport(
-    string[] Own, string[] Known, bool Answers, string[] Peers, string? Steady = null, bool LosesPings = false)
+    string[] Own, string[] Known, bool Answers, string[] Peers, string? Steady = null, bool LosesPings = false,
+    string? Gateway = null, bool ServesNobody = false)
 {
     /// <summary>The name of the node attribute.</summary>
     public const string Attribute = "#third-parties";
@@ -67,6 +80,14 @@ public sealed record ThirdPartyReport(
         from node in cib.Status.Nodes
         where node is { IsMember: true, IsProcessUp: true }
             && Of(node) is { Answers: true } other && other.Known.Intersect(report.Known).Any()
+        select node.Name;
+
+    /// <summary>Returns the running nodes that still have what a node has lost of its gateway.</summary>
+    public static IEnumerable<string> StillWithGateway(Cib cib, ThirdPartyReport report) =>
+        from node in cib.Status.Nodes
+        where node is { IsMember: true, IsProcessUp: true } && (report.Gateway, Of(node)?.Gateway)
+            is (GatewayStates.Silent or GatewayStates.NoRoute, GatewayStates.Answers)
+            or (GatewayStates.NoRoute, GatewayStates.NeverAnswered)
         select node.Name;
 
     /// <summary>Returns the value of the attribute.</summary>

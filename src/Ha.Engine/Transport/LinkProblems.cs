@@ -28,6 +28,9 @@ internal sealed record PeerLinks(int Outbound, int Inbound, ValueList<IPEndPoint
     /// connection is missing, and until the loss ends.</summary>
     public bool LosesPackets { get; init; }
 
+    /// <summary>See <see cref="PacketLoss.IsLasting"/>.</summary>
+    public bool KeepsLosingPackets { get; init; }
+
     /// <summary>True if the last attempt to connect failed because the peer has a different cluster key.</summary>
     public bool HasOtherKey { get; init; }
 
@@ -83,9 +86,10 @@ internal sealed class LinkProblems
         { Outbound: 0, HasUnlistedKey: true } =>
             [new PeerProblem(node, PeerProblemKind.KeyMismatch, UnlistedKey(node))],
         { Silence.ReportedOffBy: not "" } => [],
-        { LosesPackets: true } and ({ Outbound: 0 } or { Inbound: 0 } or { IsUnheard: true }) => [new PeerProblem(
+        { LosesPackets: true } and ({ Outbound: 0 } or { Inbound: 0 } or { IsUnheard: true })
+            or { KeepsLosingPackets: true } => [new PeerProblem(
             node, PeerProblemKind.PacketLoss,
-            $"The network between this node and {node} loses packets, so their connections break. "
+            $"The network between this node and {node} loses packets, which can break their connections. "
             + "Check the cables, the switch ports and 'ip -s link' on both hosts.")],
         { Silence.SilentAfter: not null } => [],
         { Outbound: 0, Inbound: 0, IsRelayed: true } => [new PeerProblem(

@@ -29,25 +29,30 @@ internal sealed record PacketLoss(ValueList<(TimeSpan At, TcpCounters Traffic)> 
     // A pause of the peer looks like loss in its first and its last second.
     private const int MinLossySeconds = 3;
     private const double MinRetransmittedShare = 0.08;
+    private const int LastingSeconds = 8;
+    private const double LastingShare = 0.2;
     private static readonly TimeSpan s_window = TimeSpan.FromSeconds(30);
 
     public static PacketLoss None { get; } = new([]);
 
-    public bool IsSevere
-    {
-        get
-        {
-            var sinceFirst = Recent.SkipWhile(one => one.Traffic.Retransmitted == 0).ToList();
-            var lossy = sinceFirst.FindAll(one => one.Traffic.Retransmitted > 0);
-            var sent = sinceFirst.Sum(one => one.Traffic.Sent);
-            return lossy.DistinctBy(one => one.At).Count() >= MinLossySeconds
-                && lossy.Sum(one => one.Traffic.Retransmitted) >= sent * MinRetransmittedShare;
-        }
-    }
+    /// <summary>True if the loss explains a broken connection.</summary>
+    public bool IsSevere => Exceeds(MinLossySeconds, MinRetransmittedShare);
+
+    /// <summary>True if clients would see failed requests, whether or not a connection of the cluster breaks.</summary>
+    public bool IsLasting => Exceeds(LastingSeconds, LastingShare);
 
     public PacketLoss After(IEnumerable<TcpCounters> traffic, TimeSpan now) => new(
     [
         .. Recent.Where(one => now - one.At < s_window),
         .. traffic.Where(one => one.AcknowledgedBytes > 0).Select(one => (now, one)),
     ]);
+
+    private bool Exceeds(int seconds, double share)
+    {
+        var sinceFirst = Recent.SkipWhile(one => one.Traffic.Retransmitted == 0).ToList();
+        var lossy = sinceFirst.FindAll(one => one.Traffic.Retransmitted > 0);
+        var sent = sinceFirst.Sum(one => one.Traffic.Sent);
+        return lossy.DistinctBy(one => one.At).Count() >= seconds
+            && lossy.Sum(one => one.Traffic.Retransmitted) >= sent * share;
+    }
 }

@@ -64,6 +64,7 @@ internal sealed class PeerConnection(
                 HasOtherKey = _otherKeyAt.Count > 0,
                 HasUnlistedKey = _hasUnlistedKey,
                 LosesPackets = _loss.IsSevere,
+                KeepsLosingPackets = _loss.IsLasting,
                 HeardAgo = heardAgo,
             };
         }

@@ -28,6 +28,7 @@ internal static class QuorumConditions
         "Check the node's cables, network cards and switch ports.");
 
     public static IEnumerable<Condition> Of(HealthInput input) => input.View.PeerProblems
+        .Concat(LossSeenByPeers(input.View))
         .Select(problem => OfPeer(input.View.Self, problem))
         .Concat(input.View.Epoch is EpochState.Inactive inactive
             ? [WithoutQuorum(input.View, inactive) with { Affected = AwaitingFencing(input, inactive) }]
@@ -43,6 +44,13 @@ internal static class QuorumConditions
             .CausedBy(NodeConditions.Down.KeyOf(problem.Node), NoQuorum.KeyOf())
         : PeerProblem.Of(problem.Node, problem.Text).CausedBy(PacketLoss.KeyOf(problem.Node), PacketLoss.KeyOf(self))
             with { Part = OutageEvents.CodeOf(problem.Kind) };
+
+    private static IEnumerable<Actors.Messaging.PeerProblem> LossSeenByPeers(ReplicaView view) =>
+        from peer in view.IsActive ? PacketLossReport.ReportedBy(view.Cib, view.Self) : []
+        where !view.PeerProblems.Any(one => one.Node == peer && one.Kind == PeerProblemKind.PacketLoss)
+        select new Actors.Messaging.PeerProblem(
+            peer, PeerProblemKind.PacketLoss,
+            $"{peer} reports that the network to this node loses packets. Check the cables, the switch ports and 'ip -s link' on both hosts.");
 
     private static IEnumerable<Condition> LossyNodes(Cib cib) =>
         from node in cib.Status.Nodes

@@ -21,9 +21,14 @@ internal static class ThirdPartyConditions
     private static IEnumerable<Condition> OfNode(HealthInput input, NodeState node)
     {
         var (cib, name) = (input.Cib, node.Name);
-        if (ThirdPartyReport.Of(node) is not { Answers: false } report)
+        if (ThirdPartyReport.Of(node) is not { } report)
         {
             return [];
+        }
+
+        if (report.Answers || (report.Gateway == GatewayStates.NoRoute && OfGateway(cib, name, report).Any()))
+        {
+            return OfGateway(cib, name, report);
         }
 
         if (ThirdPartyReport.ReachOf(cib, name) != Reach.No)
@@ -46,6 +51,12 @@ internal static class ThirdPartyConditions
             id, $"{id} runs on {name}, which reaches neither its peer nor {silent}, so clients probably cannot reach it.",
             advice)).Prepend(lost);
     }
+
+    private static IEnumerable<Condition> OfGateway(Cib cib, string node, ThirdPartyReport report) =>
+        ThirdPartyReport.StillWithGateway(cib, report).ToList() is not [_, ..] others ? []
+        : report.Gateway == GatewayStates.NoRoute
+            ? [Lost.Of(node, $"{node} has lost its default route, unlike {CauseText.Join(others)}, so it cannot answer clients in other networks.", $"ip route  (on {node})")]
+            : [Lost.Of(node, $"{node} gets no answer to a ping from its gateway, unlike {CauseText.Join(others)}.", $"Check the firewall of {node}, and its link to the clients' network.")];
 
     private static IEnumerable<string> UnverifiedAddresses(HealthInput input, string node)
     {

@@ -79,6 +79,10 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         Task.Run(() => ServiceCapture.Run(service, nodes, InterfaceOf(service.Address)));
 
     /// <inheritdoc/>
+    public Task<bool> IsClaimed(IPAddress address) =>
+        Task.Run(() => ServiceCapture.IsClaimed(address, InterfaceOf(address)));
+
+    /// <inheritdoc/>
     public async Task<bool> IsFiltered(string address, int port) => IPAddress.TryParse(address, out var host)
         && (await NetworkProbe.Run(new IPEndPoint(host, port), null, s_connectTimeout, default)).IsUnreachable;
 

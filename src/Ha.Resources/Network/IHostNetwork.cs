@@ -48,6 +48,9 @@ public interface IHostNetwork
     /// <param name="nodes">The addresses that are no clients.</param>
     Task<ClientActivity> Watch(IPEndPoint service, ValueList<string> nodes);
 
+    /// <summary>Returns within a few seconds whether another machine claims one of this host's virtual IPs.</summary>
+    Task<bool> IsClaimed(IPAddress address);
+
     /// <summary>Returns true if a host neither accepts nor resets a connection to a port, as with a firewall.</summary>
     Task<bool> IsFiltered(string address, int port);
 }

@@ -25,13 +25,30 @@ internal static class ServiceCapture
     {
         try
         {
-            var claim = OtherClaim(service.Address, nic);
+            var claim = OtherClaim(service.Address, nic, defends: true);
             var activity = await WatchClients(service, nodes);
             return activity with { OtherMac = await claim };
         }
         catch (SocketException)
         {
             return new ClientActivity();
+        }
+    }
+
+    /// <summary>Returns true if another machine claims a virtual IP. A proxy, or the network of a cloud, claims the
+    /// host's own address too, and so does not count.</summary>
+    public static async Task<bool> IsClaimed(IPAddress address, NetworkInterface? nic)
+    {
+        try
+        {
+            var own = nic?.GetIPProperties().UnicastAddresses.Select(one => one.Address)
+                .FirstOrDefault(one => one.AddressFamily == address.AddressFamily && !one.Equals(address));
+            return await OtherClaim(address, nic, defends: false) is [_, ..] mac
+                && (own is null || await OtherClaim(own, nic, defends: false) != mac);
+        }
+        catch (SocketException)
+        {
+            return false;
         }
     }
 
@@ -51,8 +68,8 @@ internal static class ServiceCapture
         return flows.Activity;
     }
 
-    // Probes for the address as RFC 5227 and RFC 4862 describe, and defends it if another machine claims it.
-    private static async Task<string> OtherClaim(IPAddress address, NetworkInterface? nic)
+    // Probes for the address as RFC 5227 and RFC 4862 describe, and can defend it if another machine claims it.
+    private static async Task<string> OtherClaim(IPAddress address, NetworkInterface? nic, bool defends)
     {
         if (nic?.GetPhysicalAddress() is not { } mac || mac.GetAddressBytes().Length != 6)
         {
@@ -79,7 +96,7 @@ internal static class ServiceCapture
 
         var holder = NetworkInterface.GetAllNetworkInterfaces()
             .FirstOrDefault(one => one.GetIPProperties().UnicastAddresses.Any(its => its.Address.Equals(address)));
-        if (holder?.Name == nic.Name)
+        if (defends && holder?.Name == nic.Name)
         {
             socket.Send(isV6 ? AnnouncementCodec.NeighbourAdvertisement(address, mac)
                 : AnnouncementCodec.GratuitousArp(address, mac));

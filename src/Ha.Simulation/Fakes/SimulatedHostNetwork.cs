@@ -14,8 +14,8 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
 
     public static string AddressOf(SimulatedHost host) => $"10.0.0.{host.Number}";
 
-    public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps) =>
-        Task.FromResult(new ClientNetwork([AddressOf(host)], [IPNetwork.Parse("10.0.0.0/24")], [Gateway], []));
+    public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps) => Task.FromResult(new ClientNetwork(
+        [AddressOf(host)], [IPNetwork.Parse("10.0.0.0/24")], host.HasDefaultRoute ? [Gateway] : [], []));
 
     public async Task<bool> Answers(string address, bool isNeighbor)
     {
@@ -29,6 +29,8 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
 
     public virtual Task<ClientActivity> Watch(IPEndPoint service, ValueList<string> nodes) =>
         Task.FromResult(new ClientActivity());
+
+    public virtual Task<bool> IsClaimed(IPAddress address) => Task.FromResult(false);
 
     public virtual Task<bool> IsFiltered(string address, int port) => Task.FromResult(!host.ReachesGateway);
 }

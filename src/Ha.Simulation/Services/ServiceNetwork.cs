@@ -16,7 +16,7 @@ internal sealed class ServiceNetwork(SimulatedCluster cluster, SimulatedService 
     public override async Task<ClientActivity> Watch(IPEndPoint service, ValueList<string> nodes)
     {
         await cluster.Scheduler.Delay(TimeSpan.FromSeconds(simulated.HasClients ? 2 : 4), CancellationToken.None);
-        if (simulated.HasDuplicateAddress)
+        if (simulated.HasDuplicateAddress || simulated.HasUnusedDuplicate)
         {
             return new ClientActivity { OtherMac = OtherMac };
         }
@@ -30,6 +30,9 @@ internal sealed class ServiceNetwork(SimulatedCluster cluster, SimulatedService 
             IsRefused = hasClients && !connects,
         };
     }
+
+    public override Task<bool> IsClaimed(IPAddress address) =>
+        Task.FromResult(simulated.HasDuplicateAddress || simulated.HasUnusedDuplicate);
 
     public override Task<bool> IsFiltered(string address, int port) => Task.FromResult(simulated.Has(
         cluster.Hosts.First(other => AddressOf(other) == address).Name, ServiceFault.Firewall,

@@ -53,6 +53,9 @@ internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp
     /// <summary>True if another machine gets the packets for the address.</summary>
     public bool HasDuplicateAddress { get; set; }
 
+    /// <summary>True if another machine has the virtual IP too, and no node's neighbor entry leads there.</summary>
+    public bool HasUnusedDuplicate { get; set; }
+
     /// <summary>The time from a start until the application answers.</summary>
     public TimeSpan WarmUp { get; set; } = warmUp;
 

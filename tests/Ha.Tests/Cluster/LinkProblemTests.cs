@@ -87,6 +87,17 @@ public sealed class LinkProblemTests
         Assert.Empty(problems.Current);
     }
 
+    [Theory, InlineData(7, 2u, false), InlineData(8, 2u, true), InlineData(25, 1u, false)]
+    public void Heavy_loss_is_reported_although_no_connection_breaks(int seconds, uint ofSix, bool isReported)
+    {
+        var loss = Enumerable.Range(0, seconds).Aggregate(
+            PacketLoss.None,
+            (all, second) => all.After([new TcpCounters(6, ofSix, 100)], TimeSpan.FromSeconds(second)));
+        var (problems, whole) = (new LinkProblems(), new PeerLinks(1, 1, []));
+        problems.Update([("n2", whole with { LosesPackets = loss.IsSevere, KeepsLosingPackets = loss.IsLasting })], 5490, default);
+        Assert.Equal(isReported, !problems.Current.IsEmpty);
+    }
+
     // Each letter is a second: all is delivered (.), some is retransmitted (r), or nothing is acknowledged (x).
     [Theory]
     [InlineData("..........rr.xr", true)]
