@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Databases;
@@ -14,7 +15,7 @@ namespace Ha.Databases;
 /// <param name="timing">The parameters that a running server cannot take.</param>
 internal abstract class DatabaseAgent<TSettings, TAdapter>(
     IClusterFacts facts, TimeProvider time, Action<string> log, AgentMetadata metadata, ParameterTiming timing)
-    : IResourceAgents, IDisposable
+    : IResourceAgents, IServerAgents, IDisposable
     where TSettings : class
     where TAdapter : class, IDatabaseAdapter
 {
@@ -136,6 +137,9 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         await instance.CheckParameters(cancel);
         return (OcfExit.Ok, "");
     }
+
+    /// <inheritdoc/>
+    public bool Kill(string resource) => Known(InstanceId.ResourceOf(resource))?.Kill() == true;
 
     private DatabaseInstance? Known(string id)
     {

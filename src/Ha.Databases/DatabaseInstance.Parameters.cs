@@ -9,7 +9,8 @@ internal sealed partial class DatabaseInstance
     /// <summary>Rejects new values at once if they name a program or a file that this host lacks.</summary>
     public async Task CheckParameters(CancellationToken cancel)
     {
-        if (_parameters.HasUntried && await Adapter.CheckInstalled(cancel) is [_, ..] missing)
+        if (_parameters.HasUntried
+            && (Adapter.CheckFiles() is [_, ..] file ? file : await Adapter.CheckInstalled(cancel)) is [_, ..] missing)
         {
             await _parameters.Reject(missing, cancel);
         }

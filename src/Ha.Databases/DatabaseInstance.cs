@@ -1,4 +1,5 @@
 using Ha.Resources.Agents;
+using Ha.Resources.Linux.Processes;
 using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Databases;
@@ -220,6 +221,11 @@ internal sealed partial class DatabaseInstance : IDisposable
             }
 
             var silence = _isRepairing ? TimeSpan.Zero : ObservedSilence();
+            if (silence > Adapter.Policy.SilenceTimeout && Adapter.RefusesLogin && _failure.Length == 0)
+            {
+                return MonitorRules.OfRefusedLogin(_state.Role, isProbe, _server.LastError);
+            }
+
             _busyAt = silence > TimeSpan.FromSeconds(1) && Adapter.IsBusy ? _server.Time.GetTimestamp() : _busyAt;
             var running = MonitorRules.OfRunning(
                 Adapter.Policy, _state.Role, _failure.Length > 0 ? _last with { Failure = _failure } : _last, silence,
@@ -425,6 +431,14 @@ internal sealed partial class DatabaseInstance : IDisposable
         {
             // The cluster is unavailable. The reconcile loop publishes the attributes again later.
         }
+    }
+
+    /// <summary>Kills the server's main process for a test. Returns false if none runs.</summary>
+    public bool Kill()
+    {
+        var isAlive = _server.Process.IsAlive();
+        _server.Process.Signal(NativeProcess.Kill);
+        return isAlive;
     }
 
     private void WatchProcess()

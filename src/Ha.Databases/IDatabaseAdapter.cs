@@ -36,8 +36,14 @@ internal interface IDatabaseAdapter
     /// <summary>True if the exception is an expected failure of the server or its connection, not a bug.</summary>
     bool IsExpected(Exception failure);
 
+    /// <summary>True if the server has rejected the agent's last login. A restart would not help.</summary>
+    bool RefusesLogin => false;
+
     /// <summary>Checks that the required software is installed and usable.</summary>
     Task<string> CheckInstalled(CancellationToken cancel);
+
+    /// <summary>Checks the files that the parameters name, and without which the server would still start.</summary>
+    string CheckFiles() => "";
 
     /// <summary>Checks that starting the server would not serve the wrong data.</summary>
     Task<string> CheckBeforeStart(CancellationToken cancel);

@@ -50,6 +50,12 @@ public static class MonitorRules
             : last.Problem.Length > 0 ? (Degraded, last.Problem) : (Ok, "");
     }
 
+    /// <summary>Returns the result of a monitor while the server rejects the agent's login. It may well serve its
+    /// clients, and so is not stopped.</summary>
+    public static (int Code, string Reason) OfRefusedLogin(ServerRole role, bool isProbe, string error) =>
+        (role != ServerRole.Primary ? Degraded : isProbe ? RunningPromoted : DegradedPromoted,
+            $"the agent cannot log in, so it does not know whether the server works ({error})");
+
     /// <summary>Makes a running primary degraded once it has had a warning for longer than a failover or the return of
     /// a replica takes. Unlike a node attribute, that result causes an alert.</summary>
     public static (int Code, string Reason) WithWarning(

@@ -104,7 +104,7 @@ public static class PromotionChecks
 
         var peers = cluster.Reports.Where(report => report.SystemId == record.SystemId && report.Node != cluster.Self)
             .ToList();
-        var answer = WhyOutdated(view, record, peers)
+        var answer = WhyOutdated(view, record, peers) ?? WhyPrimaryMayHaveGoneOn(view, record)
             ?? (cluster.IsLastPrimary ? DecideLastPrimary(view, record, peers) : DecideStandby(view, record, peers));
         return answer is PromotionAnswer.No && cluster.Accepted is not null ? DecideAccepted(view, peers) : answer;
     }
@@ -153,6 +153,16 @@ public static class PromotionChecks
                 $"Wait for {best.Node} to be promoted. To choose which node's data to use instead, run '{cluster.AdoptCommand}'")
             : null;
     }
+
+    // Without fencing, this node cannot tell a split from the primary's failure. In a split the primary stops waiting
+    // for it, and commits that in a log of its own.
+    private static PromotionAnswer.No? WhyPrimaryMayHaveGoneOn(PromotionView view, SyncRecord record) =>
+        view is { Cluster: { IsUnfenced: true, IsLastPrimary: false, Final: null } cluster, Policy.MayWriteAlone: true }
+        && record.Needed > 0 && !cluster.Members.Contains(record.Primary)
+            ? new(
+                $"{record.Primary} may have accepted writes alone after {cluster.Self} lost contact with it, because the cluster has no fencing and when_alone is go-on",
+                $"Bring {record.Primary} back online. {OrAccept(cluster)}")
+            : null;
 
     // The nodes of an outdated record may have been removed from the cluster since, and may join again with their data.
     private static IEnumerable<string> OthersOf(ClusterView cluster, SyncRecord? record) =>
@@ -277,15 +287,8 @@ public static class PromotionChecks
                     + $"Reports from {voters.Count} of {record.SyncStandbys.Count} are enough to be sure that this node has every synchronously replicated commit")
             {
                 MayLackUnreplicatedWrites = view.Policy.MayWriteAlone,
-                Unchecked = MayHaveGoneOnAlone(view, record) ? [record.Primary] : [],
             };
     }
-
-    // This node cannot tell a split from the primary's failure, and in a split the primary stops waiting for it. A
-    // rewind would discard those commits. The data of a volatile server is kept anyway.
-    private static bool MayHaveGoneOnAlone(PromotionView view, SyncRecord record) =>
-        view is { Cluster.IsUnfenced: true, Policy: { MayWriteAlone: true, IsVolatile: false } }
-        && !view.Cluster.Members.Contains(record.Primary);
 
     private static PromotionAnswer DecideAsynchronous(PromotionView view, SyncRecord record, string orAccept)
     {

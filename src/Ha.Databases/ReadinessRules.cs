@@ -211,9 +211,20 @@ public static class ReadinessRules
 
         var isBlocked = score is not > 0 && !cluster.IsPrimaryUp
             && !cluster.Scores.Any(other => other.Node != cluster.Self && other.Score > 0);
-        return (score, isBlocked && PromotionChecks.Decide(view) is PromotionAnswer.No no
+        return (score, isBlocked && WhyNotPromoted(view) is { } no
             ? $"{cluster.Self} cannot be promoted, because {no.Text}" : "");
     }
+
+    // A last primary that lacks something gets no score, so the promotion that would fetch it never begins.
+    private static PromotionAnswer.No? WhyNotPromoted(PromotionView view) => PromotionChecks.Decide(view) switch
+    {
+        PromotionAnswer.No no => no,
+        PromotionAnswer.AfterCatchUp when view.Cluster is { IsLastPrimary: true, Record: { } record } cluster
+            && PromotionChecks.RollbackEvidence(view, record) is [_, ..] evidence => new(
+                evidence,
+                $"Its disk has lost data that it had synced. To promote the node with the newest data, run '{cluster.AcceptLossCommand}'"),
+        _ => null,
+    };
 
     // Removes the sample whose neighbors are closest in time, so that the rest covers a long backlog evenly.
     private static ValueList<(TimeSpan At, ulong Received)> Thinned(List<(TimeSpan At, ulong Received)> samples)

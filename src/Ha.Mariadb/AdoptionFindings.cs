@@ -77,7 +77,7 @@ internal static class AdoptionFindings
         }
     }
 
-    private static bool IsReadable(string path)
+    public static bool IsReadable(string path)
     {
         try
         {

@@ -89,6 +89,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public Task<string> CheckInstalled(CancellationToken cancel) => _server.Programs.CheckInstalled(cancel);
 
     /// <inheritdoc/>
+    public string CheckFiles() => _server.Settings.TlsAuthority is { } path
+        && !_server.Account.Impersonate(() => AdoptionFindings.IsReadable(path))
+            ? $"the user {_server.Account.Name} cannot read {path}" : "";
+
+    /// <inheritdoc/>
     public async Task<string> CheckBeforeStart(CancellationToken cancel)
     {
         await _server.External.Reload(cancel);

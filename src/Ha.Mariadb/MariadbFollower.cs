@@ -14,6 +14,10 @@ internal sealed class MariadbFollower(MariadbServer server)
     private static readonly TimeSpan s_divergedAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_applyTimeout = TimeSpan.FromSeconds(2);
 
+    // InnoDB's errors for a redo log that it cannot apply, and the server's for a binlog that it cannot read.
+    private static readonly string[] s_damage =
+        ["Data structure corruption", "No valid checkpoint", "Missing FILE_CHECKPOINT", "bad magic number"];
+
     private readonly StallTimer _unapplied = new(server.Time);
     private long _healthyAt;
     private bool _truncatesBinlog;
@@ -52,12 +56,15 @@ internal sealed class MariadbFollower(MariadbServer server)
         status.Source is { IsConnected: true } && server.Facts.Record is { } record && _followed == record.PromotionId
         && IsPointed(record, status);
 
-    /// <summary>Returns the divergence of a server that does not respond. Crash recovery must remove unacknowledged
-    /// transactions from the binlog, and MariaDB exits if a non-transactional statement follows them.</summary>
+    /// <summary>Returns the divergence of a replica that has exited during its start. Crash recovery must remove
+    /// unacknowledged transactions from the binlog, and MariaDB exits if a non-transactional statement follows them, or
+    /// if one of its logs is damaged.</summary>
     /// <param name="lastError">The errors in the log of a server that has exited.</param>
-    public Divergence? DivergenceWhileDown(string lastError) => Divergence ??=
-        _truncatesBinlog && lastError.Contains("Cannot truncate the binary log", StringComparison.Ordinal)
-            ? new Divergence("crash recovery cannot remove the unacknowledged transactions from the binlog") : null;
+    public Divergence? DivergenceWhileDown(string lastError) => Divergence ??= !_truncatesBinlog ? null
+        : lastError.Contains("Cannot truncate the binary log", StringComparison.Ordinal)
+            ? new Divergence("crash recovery cannot remove the unacknowledged transactions from the binlog")
+        : s_damage.Any(text => lastError.Contains(text, StringComparison.Ordinal))
+            ? new Divergence($"the server cannot recover from its log ({lastError})") : null;
 
     /// <summary>Starts the server. Returns an error message, or empty on success.</summary>
     public async Task<string> Launch(CancellationToken cancel)
@@ -258,7 +265,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         // The position must be read while nothing is being applied.
         status = status.Source is null ? status : await server.QueryStatus(cancel) ?? status;
         Error = Error.Length > 0 ? Error : await server.Control(
-            sql => $"{sql.ChangeSourceSql(server.Settings, server.Facts.Cluster.AddressOf(record.Primary), status)}; set global {sql.SemiSyncPrimary} = 0; "
+            sql => $"{sql.ChangeSourceSql(server.Authority.Next(status), server.Facts.Cluster.AddressOf(record.Primary), status)}; set global {sql.SemiSyncPrimary} = 0; "
             + $"set global server_id = {MariadbPrograms.ReplicaIdOf(self, era)}; "
             + $"set global {sql.SemiSyncReplica} = {(mayAcknowledge ? 1 : 0)}; {server.StartSql(sql)}", cancel);
         if (Error.Length == 0)
@@ -371,9 +378,11 @@ internal sealed class MariadbFollower(MariadbServer server)
 
         // There is no fatal error. Replication was stopped manually, ran out of retries, or has an outdated password.
         _healthyAt = server.Time.GetTimestamp();
-        if (source.Receiving == "No" || source.IsDenied)
+        var triesAuthority = server.Authority.MayHelp(source);
+        if (source.Receiving == "No" || source.IsDenied || triesAuthority)
         {
-            server.Log(source.IsDenied ? "reconnecting with the current replication_password, because the primary rejected the login"
+            server.Log(triesAuthority ? "reconnecting with the current tls_ca, because the TLS connection has failed"
+                : source.IsDenied ? "reconnecting with the current replication_password, because the primary rejected the login"
                 : "restarting replication, because the I/O thread was stopped. To keep replication stopped, first enter maintenance mode with 'ha pause', or stop only the SQL thread");
             await Repoint(record, marker, status, cancel);
         }

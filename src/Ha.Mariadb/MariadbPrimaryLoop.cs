@@ -22,6 +22,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     // How often to check for commits that are stuck waiting for a semi-sync acknowledgment; see TriggerAck.
     private static readonly TimeSpan s_pushInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pushTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_unblockInterval = TimeSpan.FromSeconds(15);
 
     private readonly Dictionary<string, long> _notAckingSince = new(StringComparer.Ordinal);
     private readonly KilledCommits _killed = new(server);
@@ -33,6 +34,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private long? _waitingSince;
     private (string Release, long Point, ulong Number)? _stuck;
     private long _pushedAt;
+    private long? _failingSince;
     private Task _pushing = Task.CompletedTask;
 
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
@@ -107,6 +109,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         _copy ??= status.Dialect.CopyFor(server);
         var wasHolding = _copy.IsHoldingWrites;
         await _copy.Serve(CancellationToken.None);
+        await UnblockHosts(cancel);
         var view = ViewOf(record);
         await _killed.Track(view, status.Dialect, cancel);
         view = view with { UnprovenPoint = _killed.UnprovenPoint, IsProofOverdue = _killed.IsProofOverdue };
@@ -124,6 +127,20 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
                 : status.IsReadOnly ? "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
+    }
+
+    // A replica that cannot complete its handshake tries each second, and max_connect_errors would keep it out even
+    // after the cause is gone. Setting the size of the host cache clears it, in MariaDB and MySQL alike.
+    private async Task UnblockHosts(CancellationToken cancel)
+    {
+        var isFailing = server.Facts.Cluster.Members.Any(node =>
+            ReplicaAttribute.Parse(server.Facts.Published(node, ReplicaAttribute.Name)) is { IsFollowing: false });
+        _failingSince = isFailing ? _failingSince ?? server.Time.GetTimestamp() : null;
+        if (_failingSince is { } since && server.Time.GetElapsedTime(since) > s_unblockInterval)
+        {
+            _failingSince = null;
+            await server.Control(_ => "set global host_cache_size = @@global.host_cache_size", cancel);
+        }
     }
 
     // Commits wait for a replica unless the committed record says that they need not.

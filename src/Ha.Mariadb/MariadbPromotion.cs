@@ -88,7 +88,7 @@ internal sealed class MariadbPromotion(MariadbServer server)
             error = error.Length > 0 ? error : await server.StopApplying(cancel);
             status = await server.QueryStatus(cancel) ?? status;
             error = error.Length > 0 ? error : await server.Control(
-                sql => $"{sql.ChangeSourceSql(server.Settings, address, status)}; {server.StartSql(sql)}", cancel);
+                sql => $"{sql.ChangeSourceSql(server.Authority.Next(status), address, status)}; {server.StartSql(sql)}", cancel);
             if (error.Length > 0)
             {
                 return $"{after.Node} has newer data, but {server.Facts.Cluster.Self} must first apply its own relay log and connect to {after.Node} to fetch that data. "

@@ -50,6 +50,8 @@ internal sealed class MariadbServer : DatabaseServer
 
     public InheritedServer Inherited { get; }
 
+    public ReplicationAuthority Authority => field ??= new(this);
+
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
     public MariadbStatus? LastStatus { get; private set; }

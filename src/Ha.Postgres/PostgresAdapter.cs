@@ -30,6 +30,7 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     private readonly ConsumerSlots _slots = new(server);
     private readonly ConfigurationWriter _configuration = new(server);
     private readonly UpstreamWatch _upstream = new(server);
+    private readonly NextStart _nextStart = new(server);
     private readonly PeriodicCheck<PostgresFindings> _settings =
         new(server.Time, s_settingsInterval, new(), PostgresServer.IsExpected);
 
@@ -70,6 +71,11 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
 
     /// <inheritdoc/>
     public bool IsUrgent => _follower.NeedsRepoint;
+
+    /// <inheritdoc/>
+    /// <remarks>The SQLSTATEs of class 28, and Npgsql's error for a server that asks for a password.</remarks>
+    public bool RefusesLogin => ((string[])["28000:", "28P01:", "No password has been provided"])
+        .Any(text => server.LastError.Contains(text, StringComparison.Ordinal));
 
     /// <inheritdoc/>
     public bool IsBusy => server.IsFull;
@@ -131,9 +137,14 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
             await _configuration.Reconcile(cancel);
         }
 
-        return view.WithWarnings([site, server.Archive.Poll(), .. _configuration.Warnings, .. _slots.Warnings]) with
+        // An error in a file, or in the parameter settings, has a warning of its own.
+        var next = view is { Phase: ServerPhase.Up, WhyUnready: "" } && server.DiskWarning().Length == 0
+            ? _nextStart.Poll() : "";
+        var start = _configuration.Settings.Warning.Length == 0 ? next : "";
+        string[] warnings = [site, start, server.Archive.Poll(), .. _configuration.Warnings, .. _slots.Warnings];
+        return view.WithWarnings(warnings) with
         {
-            WhyUnready = view.WhyUnready.Length > 0 ? view.WhyUnready : _slots.WhyUnready,
+            WhyUnready = view.WhyUnready.Length > 0 ? view.WhyUnready : next.Length > 0 ? next : _slots.WhyUnready,
             HasUntriedSettings = view.Phase == ServerPhase.Down && _configuration.Settings.HasUntriedSettings,
             WhyStuck = role != ServerRole.Standby || view.Phase == ServerPhase.Down ? ""
                 : server.Restore.WhyStuck(view.IsReplicating) is [_, ..] hangs ? hangs : view.WhyStuck,

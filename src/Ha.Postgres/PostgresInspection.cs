@@ -103,6 +103,7 @@ internal static class PostgresInspection
             Problems =
             [
                 await If(IsReadOnlySql, "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off"),
+                await If("select not exists (select from pg_database where datname = 'postgres')", "the database postgres does not exist, which pg_rewind needs. Create it again, with the grants for replication_user"),
                 await If("select current_setting('fsync') = 'off'", "fsync is off, so a power failure can lose acknowledged transactions and corrupt the data. Turn it on"),
                 await Text(UnarchivedSql) is [_, ..] file
                     ? $"WAL archiving fails or hangs at {file}, so backups lack the later commits and the WAL disk fills. PostgreSQL's log has the error" : "",

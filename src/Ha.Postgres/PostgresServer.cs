@@ -102,8 +102,9 @@ internal sealed class PostgresServer : DatabaseServer
         && Facts.IsMarked(node, DatabaseNames.CloneFrom) && Facts.Published(node, DatabaseNames.Lag) == "0"
         && Facts.Published(node, DatabaseNames.Unready) is null);
 
-    /// <summary>Returns a node's <see cref="DatabaseNames.SyncPriority"/>, which is 0 by default.</summary>
-    public int PriorityOf(string node) => int.TryParse(
+    /// <summary>Returns a node's <see cref="DatabaseNames.SyncPriority"/>, which is 0 by default. It does not
+    /// count for a node that is never promoted, which would otherwise be the only one with all commits.</summary>
+    public int PriorityOf(string node) => !Facts.IsMarked(node, DatabaseNames.NoPromote) && int.TryParse(
         Facts.Cluster.PermanentAttribute(node, DatabaseNames.SyncPriority), CultureInfo.InvariantCulture, out var value)
         ? value : 0;
 

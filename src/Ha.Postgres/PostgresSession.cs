@@ -73,6 +73,9 @@ internal sealed class PostgresSession : IDisposable
     private const string NewerTimeoutsSql = "select set_config(name, '0', false) from unnest(array['idle_session_timeout', "
         + "'transaction_timeout']) as name where current_setting(name, true) is not null";
 
+    private const string OtherDatabaseSql =
+        "select datname::text from pg_database where datallowconn and datconnlimit <> -2 order by datistemplate, oid limit 1";
+
     private readonly NpgsqlDataSource _source;
     private readonly NpgsqlConnection _connection;
     private readonly SemaphoreSlim _mutex = new(1, 1);
@@ -82,13 +85,30 @@ internal sealed class PostgresSession : IDisposable
 
     /// <summary>Connects through the Unix socket as the server's own account.</summary>
     /// <exception cref="NpgsqlException">The server rejects the login or is not ready.</exception>
-    public static Task<PostgresSession> Open(PostgresSettings settings, ServerAccount account, string purpose)
+    public static async Task<PostgresSession> Open(PostgresSettings settings, ServerAccount account, string purpose)
+    {
+        try
+        {
+            return await Open(settings, account, purpose, "postgres");
+        }
+        catch (PostgresException e) when (e.SqlState
+            is PostgresErrorCodes.InvalidCatalogName or PostgresErrorCodes.ObjectNotInPrerequisiteState)
+        {
+            // A server without that database still serves the others. A session that stayed in template1 would make
+            // CREATE DATABASE fail.
+            using var template = await Open(settings, account, purpose, "template1");
+            return await Open(settings, account, purpose, await template.QueryText(OtherDatabaseSql, default));
+        }
+    }
+
+    private static Task<PostgresSession> Open(
+        PostgresSettings settings, ServerAccount account, string purpose, string database)
     {
         var source = new NpgsqlDataSourceBuilder(new NpgsqlConnectionStringBuilder
         {
             Host = settings.SocketDirectory,
             Port = settings.Port,
-            Database = "postgres",
+            Database = database,
             Username = settings.User,
             Pooling = false,
             Timeout = 2,

@@ -27,28 +27,39 @@ internal sealed class SettingsTrial(PostgresServer server)
         return error.Length > 0 ? error : await TryStart(values, cancel);
     }
 
-    // The trial runs in a directory of links to the data, in which only postgresql.auto.conf and the lock file differ.
+    /// <summary>Returns why the server could not start with its files as they are, or empty.</summary>
+    public Task<string> TryCurrent(CancellationToken cancel) => TryStart(server.DataDirectory.Settings, cancel);
+
     private async Task<string> TryStart(ValueMap<string> values, CancellationToken cancel)
     {
-        if (!PostgresVersions.CanTryStart(server.DataDirectory.Version ?? 0))
-        {
-            return "";
-        }
-
         var file = server.DataDirectory.Settings;
-        var proposed = ServerConfiguration.WithSettings(file, SharedConfiguration.Changes(file, values));
-        var trial = "";
         try
         {
-            trial = server.Account.Impersonate(() => Directory.CreateTempSubdirectory("ha-postgresql-").FullName);
-            server.Account.Impersonate(() => FillTrial(trial, proposed));
-            return await server.Programs.TryStart(trial, cancel);
+            return await TryStart(
+                ServerConfiguration.WithSettings(file, SharedConfiguration.Changes(file, values)), cancel);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The settings are not at fault, and a server that does not start with them returns to its last ones.
             server.Log(SafeText.Of($"the resource parameter settings is applied without a trial start: {e.Message}"));
             return "";
+        }
+    }
+
+    // The trial runs in a directory of links to the data, in which only postgresql.auto.conf and the lock file differ.
+    private async Task<string> TryStart(string proposed, CancellationToken cancel)
+    {
+        if (!PostgresVersions.CanTryStart(server.DataDirectory.Version ?? 0))
+        {
+            return "";
+        }
+
+        var trial = "";
+        try
+        {
+            trial = server.Account.Impersonate(() => Directory.CreateTempSubdirectory("ha-postgresql-").FullName);
+            server.Account.Impersonate(() => FillTrial(trial, proposed));
+            return await server.Programs.TryStart(trial, cancel);
         }
         finally
         {

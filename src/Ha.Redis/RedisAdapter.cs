@@ -80,6 +80,9 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     public bool IsUrgent => _follower.IsConnecting;
 
     /// <inheritdoc/>
+    public bool RefusesLogin => server.RefusesLogin;
+
+    /// <inheritdoc/>
     public bool IsBusy => server.IsRunningScript || server.Process.IsRunnable
         || server.LastError.Contains(RedisSession.TooManyClients, StringComparison.Ordinal);
 

@@ -13,9 +13,6 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
 {
     private static readonly TimeSpan s_markDeadline = TimeSpan.FromSeconds(10);
 
-    // A node without fencing continues alone within a second or two, unless it is cut off itself.
-    private static readonly TimeSpan s_promptTakeover = TimeSpan.FromSeconds(4);
-
     // The commit index at each node's last confirmation without quorum.
     private readonly ConcurrentDictionary<string, long> _confirmedAt = new(StringComparer.Ordinal);
 
@@ -28,7 +25,6 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
     // The peers whose power status this daemon has asked for since its last epoch.
     private ValueList<string> _askedAbout;
     private bool _wasActive;
-    private long? _inactiveSince;
 
     private ReplicaView View => gateway.View;
 
@@ -116,20 +112,14 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
         if (View.Epoch is not EpochState.Active active)
         {
             _askedAbout = [.. _askedAbout.Union(View.PeersToAskAbout)];
-            _inactiveSince ??= TimeProvider.System.GetTimestamp();
             return;
         }
 
         // A peer that is off may have been started alone by an administrator before.
         var isOutdated = _mayHaveOutdatedLog || _askedAbout.Any(peer => !active.Members.Contains(peer))
             || (!_wasActive && View.AssumedOff is not null);
-
-        // Without fencing, the peer's primary has gone on while this node was cut off.
-        var wasCutOff = _inactiveSince is { } since && TimeProvider.System.GetElapsedTime(since) > s_promptTakeover
-            && UnfencedPair.IsOn(View.Cib.Configuration);
-        (_mayHaveOutdatedLog, _askedAbout, _wasActive, _inactiveSince) = (false, [], true, null);
-        foreach (var database in (isOutdated || wasCutOff ? DatabaseView.All(View.Cib) : []).Where(one =>
-            one.Record is { } record && (isOutdated || !active.Members.Contains(record.Primary))))
+        (_mayHaveOutdatedLog, _askedAbout, _wasActive) = (false, [], true);
+        foreach (var database in isOutdated ? DatabaseView.All(View.Cib).Where(one => one.Record is not null) : [])
         {
             var change = new CibChange.SetProperty(
                 DatabaseNames.Of(database.Type, DatabaseNames.Outdated, database.Id),

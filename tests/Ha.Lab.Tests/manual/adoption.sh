@@ -104,5 +104,7 @@ create user copier identified by 'for-the-lab', copier@localhost identified by '
 grant replication slave on *.* to copier;
 grant all on *.* to copier@localhost;
 EOT
+  # The agent mariadb promotes no server that has no GTID.
+  [ "${1:-}" != with-gtid ] || mariadb -e "set session server_id = 1; create database seeded; set global gtid_slave_pos = '0-1-1'"
   systemctl stop mariadb
 }

@@ -52,6 +52,29 @@ public sealed class PostgresRollbackTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_file_with_which_the_server_could_not_start_again_is_reported_before_a_switchover()
+    {
+        using var farm = await Start();
+        await farm.Healthy("n1", "n2");
+        await File.AppendAllTextAsync($"{farm.DataOf("n1")}.conf", "ssl = on\nssl_cert_file = '/etc/ssl/shop.pme'\n");
+        await farm.Reports("n1", "the server would not start");
+        await farm.Until("the mark", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-unready-db") is not null));
+    }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_primary_without_the_database_postgres_keeps_running_and_can_be_replaced()
+    {
+        using var farm = await Start();
+        await farm.Ask("n1", "create database shop");
+        await farm.Healthy("n1", "n2");
+        await farm.Ask("n1", "drop database postgres with (force)", database: "shop");
+        await farm.Reports("n1", "the database postgres does not exist");
+        await farm.Ask("n1", "create database other", database: "shop");
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_standby_gets_a_change_first_and_returns_to_the_settings_with_which_it_started()
     {
         using var farm = await Start();

@@ -193,10 +193,10 @@ internal sealed class ServerFarm : IDisposable
     }
 
     /// <summary>Asks a node's server.</summary>
-    public async Task<string> Ask(string node, string text)
+    public async Task<string> Ask(string node, string text, string database = "postgres")
     {
         await using var connection = new NpgsqlConnection(
-            $"Host={Cluster.Of(node).AddressOf(node)};Port={Port};Username={User};Database=postgres;Pooling=false;Timeout=5;Command Timeout=10");
+            $"Host={Cluster.Of(node).AddressOf(node)};Port={Port};Username={User};Database={database};Pooling=false;Timeout=5;Command Timeout=10");
         await connection.OpenAsync();
         await using var command = new NpgsqlCommand(text, connection);
         return Convert.ToString(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture) ?? "";

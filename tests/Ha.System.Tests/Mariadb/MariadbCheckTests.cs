@@ -88,6 +88,28 @@ public sealed class MariadbCheckTests
         await farm.Done("n1", "demote");
         await farm.Done("n2", "promote");
         await farm.Reports("n1", "SSL");
+
+        // The replica takes the corrected parameter without a restart, also after the primary has blocked its host.
+        await farm.Rule("n2", "set global max_connect_errors = 1");
+        farm.Parameters.Remove("tls_ca");
+        await farm.Done("n1", "reload-agent");
+        await farm.Healthy("n2", "n1");
+    }
+
+    [Theory, Requires(Need.Mariadb), InlineData(false), InlineData(true)]
+    public async Task A_wrong_tls_ca_does_not_reach_a_server_that_has_not_restarted(bool exists)
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        await farm.StartAll();
+        await farm.Healthy("n1", "n2");
+        farm.Parameters["tls_ca"] = exists ? "/etc/hostname" : "/nonexistent/ca.pem";
+        await farm.Done("n1", "reload-agent");
+        await farm.Done("n2", "reload-agent");
+        await (exists ? Task.CompletedTask : farm.Reports("n2", "cannot read /nonexistent/ca.pem"));
+        await farm.Done("n1", "demote");
+        await farm.Done("n2", "promote");
+        await farm.Until("n1 to replicate", async () =>
+            await farm.Rule("n2", "select count(*) from information_schema.processlist where command = 'Binlog Dump'") == "1");
     }
 
     [Fact, Requires(Need.Mariadb)]

@@ -94,6 +94,20 @@ public sealed class MariadbRestoreTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task A_replica_whose_redo_log_is_damaged_is_copied_again()
+    {
+        using var farm = await Start();
+        await farm.Ask("n1", "insert into d.t values (1)");
+        farm.Signal("n2", "KILL");
+        await farm.Done("n2", "stop");
+        await farm.Shell($"dd if=/dev/zero of={farm.DataOf("n2")}/ib_logfile0 bs=4096 seek=1 count=64 conv=notrunc 2> log");
+        await farm.Done("n2", "start");
+        await farm.Healthy("n1", "n2");
+        await farm.Rows("n2", "1");
+        Assert.Single(Directory.GetDirectories($"{farm.DataOf("n2")}/.ha-kept"), path => File.Exists($"{path}/ha-running"));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_server_that_is_started_by_hand_beside_the_primary_is_reported()
     {
         using var farm = await Start();

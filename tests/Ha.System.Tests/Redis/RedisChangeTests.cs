@@ -1,3 +1,5 @@
+using Ha.InformationBase.Model;
+
 namespace Ha.Tests.Redis;
 
 /// <summary>ha:redis with real servers whose parameters change, or that all lose their power.</summary>
@@ -54,6 +56,23 @@ public sealed class RedisChangeTests
         farm.Configs.Clear();
         await farm.Done("n2", "reload-agent");
         await farm.Healthy("n1", "n2");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_primary_that_rejects_the_login_of_a_new_daemon_is_not_stopped()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Ask("n1", "config set requirepass other");
+        farm.Begin("n1");
+        await farm.Until("the warning", async () => await farm.Order("n1", "monitor") switch
+        {
+            (OcfExit.Failed or OcfExit.FailedPromoted, var reason) => throw new InvalidOperationException(reason),
+            var (_, reason) => reason.Contains("cannot log in", StringComparison.Ordinal),
+        });
+
+        farm.Parameters["password"] = "other";
+        await farm.Done("n1", "reload-agent");
+        await farm.Until("the primary", async () => !(await farm.Order("n1", "monitor")).Reason.Contains("log in", StringComparison.Ordinal));
     }
 
     [Fact, Requires(Need.Redis)]

@@ -24,13 +24,16 @@ public sealed class DiskAndChangeTests
         IsWritable = true, Disk = new DiskUse("/data", 0), WriteError = "a write to /data fails",
     };
 
-    [Theory, InlineData(true, true, "n1"), InlineData(true, false, ""), InlineData(false, true, "")]
-    public void The_data_of_a_primary_that_may_have_gone_on_alone_is_kept(bool isUnfenced, bool goesOn, string kept)
+    [Theory, InlineData(true, true, false), InlineData(true, false, true), InlineData(false, true, true)]
+    public void A_primary_that_may_have_gone_on_alone_is_replaced_only_with_accept_loss(
+        bool isUnfenced, bool goesOn, bool isPromoted)
     {
         var cluster = new ClusterView("db", "n2", s_record, ["n1", "n2"], ["n2"]) { IsUnfenced = isUnfenced };
         var view = new PromotionView(
             cluster, DatabaseMachine.ReportOf(cluster, s_replica), new() { MayWriteAlone = goesOn });
-        Assert.Equal(kept, string.Concat(Assert.IsType<PromotionAnswer.Yes>(PromotionChecks.Decide(view)).Unchecked));
+        Assert.Equal(isPromoted, PromotionChecks.Decide(view) is PromotionAnswer.Yes);
+        Assert.IsType<PromotionAnswer.Yes>(
+            PromotionChecks.Decide(view with { Cluster = cluster with { Final = s_replica.Position } }));
     }
 
     [Theory]

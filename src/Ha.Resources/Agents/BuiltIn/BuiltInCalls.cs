@@ -5,6 +5,13 @@ using Ha.Resources.Readiness;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
+/// <summary>A built-in agent whose resources are server processes.</summary>
+public interface IServerAgents
+{
+    /// <summary>Kills a resource's server, as a crash would. Returns false if this agent runs none for it.</summary>
+    bool Kill(string resource);
+}
+
 /// <summary>Dispatches operations to the built-in agents (class <c>ha</c>) by type. These agents run inside the daemon
 /// and cannot be killed. An operation that hangs, for example on an unresponsive disk, is reported as timed out, and no
 /// other operation runs on its resource until it actually ends.</summary>
@@ -22,6 +29,9 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
     /// <summary>Returns the agent of the given class, or null if there is none.</summary>
     public T? Find<T>()
         where T : class => agents.Values.OfType<T>().FirstOrDefault();
+
+    /// <inheritdoc cref="IServerAgents.Kill"/>
+    public bool Kill(string resource) => agents.Values.OfType<IServerAgents>().Any(agent => agent.Kill(resource));
 
     /// <inheritdoc cref="IServiceProbes.Observe"/>
     public Observation Observe(Primitive primitive, Configuration configuration) =>
