@@ -17,6 +17,7 @@ and indented under a step:
     adds WORDS          behind the command
     into PROGRAM        the command is not for the shell, but for this program
     answers TEXT        typed at a terminal
+    takes SECONDS       how long a `?` step may be tried, if that is longer than usual
     | LINE              its standard input
 """
 import re
@@ -68,7 +69,7 @@ def read_script(path: Path) -> list[Step]:
             steps.append(Step(place, match[1], match[2], match[3]))
         elif match := re.fullmatch(r"by (\S+): (.+)", line):
             steps.append(Step(place, "", "by", match[2], {"file": [match[1]]}))
-        elif steps and (match := re.fullmatch(r" +(says|exits|with|adds|into|answers|\|) (.+)", line)):
+        elif steps and (match := re.fullmatch(r" +(says|exits|with|adds|into|answers|takes|\|) (.+)", line)):
             steps[-1].notes.setdefault(match[1], []).append(match[2])
         elif line and not line.startswith("#"):
             raise LabError(f"{place}: this is not a step; deploy/lab/steps.py lists them")

@@ -130,7 +130,7 @@ public sealed partial class SimulatedCluster : IDisposable
 
     /// <summary>True if every daemon delays its exit while its own fencing is pending, as in production. Otherwise most
     /// restart at once, which races with the fencing.</summary>
-    public bool WaitsForOwnFencing { get; init; }
+    public bool WaitsForOwnFencing { get; set; }
 
     /// <summary>Hosts whose power supply has failed. Attempts to boot them have no effect.</summary>
     public HashSet<string> WithoutPowerSupply { get; } = new(StringComparer.Ordinal);

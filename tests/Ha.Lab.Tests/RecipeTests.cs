@@ -12,6 +12,10 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.ProductionHosts), Trait("Tier", "full/databases")]
     public void PostgreSQL_keeps_its_backups_consumers_and_second_site() => ManualTests.Play("production");
 
+    [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/fencing")]
+    public void The_cluster_test_passes_on_sound_clusters_and_names_each_planted_fault() =>
+        ManualTests.Play("cluster-test");
+
     [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "release/guests")]
     public void A_container_fails_over_and_a_virtual_machine_migrates() => ManualTests.Play("guests");
 

@@ -48,7 +48,7 @@ ROOTS = {
     "random": ("deploy/lab/random-faults root",),
     "pacemaker": ("deploy/lab/manual switching-root",),
     "pacemaker2": ("deploy/lab/manual switching-12-root",),
-    "fencing": (DEBIAN_12,),
+    "fencing": (DEBIAN_12, "deploy/lab/manual root"),
     "databases": ("deploy/lab/manual production-root", "deploy/lab/manual root"),
     "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root"),
     **dict.fromkeys(("manual", "witness", "balancers"), ("deploy/lab/manual root",)),

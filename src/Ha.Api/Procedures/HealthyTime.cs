@@ -17,8 +17,12 @@ internal static class HealthyTime
         HistoriesOf(cib, primitive.Id).Select(one => ActivityChecks.HealthySince(one.History)).All(
             start => start is not { Operation: OperationName.Start or OperationName.Promote }
                 || now - start.LastChange >= WaitFor(cib.Configuration, primitive).TotalSeconds)
-        && (ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault(primitive.Id) is not { } endpoint
-            || RemoteChecks.Of(cib, endpoint).State is RemoteChecks.Verified or RemoteChecks.NotVerified));
+        && IsVerified(cib, [primitive]));
+
+    /// <summary>True if no other node's check of one of the primitives is pending or failing.</summary>
+    public static bool IsVerified(Cib cib, IEnumerable<Primitive> primitives) => primitives.All(primitive =>
+        ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault(primitive.Id) is not { } endpoint
+        || RemoteChecks.Of(cib, endpoint).State is RemoteChecks.Verified or RemoteChecks.NotVerified);
 
     /// <summary>Describes a failure of one of the primitives since a Unix time, or returns null.</summary>
     /// <remarks>A database refuses a promotion in the ordinary course of a switchover.</remarks>

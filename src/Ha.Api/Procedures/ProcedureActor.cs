@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
+using Ha.Api.Procedures.ClusterTests;
 using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -13,8 +14,10 @@ namespace Ha.Api.Procedures;
 /// <param name="Observe">Plans for a view at a cluster time. That can be slow, so it runs outside the actor.</param>
 /// <param name="StopDaemons">Begins their clean shutdown, and returns an error or an empty string. Repeating it has no
 /// effect.</param>
+/// <param name="Test">Begins an action unless it has been begun, and returns null while it runs.</param>
 internal sealed record ProcedurePorts(
-    OwnHost Host, Func<ReplicaView, long, Task<HealthInput>> Observe, Func<DaemonStop, Task<string>> StopDaemons);
+    OwnHost Host, Func<ReplicaView, long, Task<HealthInput>> Observe, Func<DaemonStop, Task<string>> StopDaemons,
+    Func<TestAction, Task<TestOutcome?>> Test);
 
 /// <summary>Takes the steps that <see cref="ProcedureRules"/> finds for this node, one change at a time.</summary>
 internal sealed class ProcedureActor(IActorRef node, ProcedurePorts ports) : UntypedActor, IWithTimers
@@ -74,11 +77,14 @@ internal sealed class ProcedureActor(IActorRef node, ProcedurePorts ports) : Unt
                     State = ProcedureStates.Failed, Code = ExitCode.NotAchieved, Error = stopped.Error,
                 }));
                 break;
+            case Tested { Step: { } step } tested:
+                Take(tested.Input, step);
+                break;
             case ChangeAnswer { Outcome: ChangeOutcome.Ok ok }:
                 _ownIndex = ok.Index;
                 ProposeNext();
                 break;
-            case ChangeAnswer or Stopped:
+            case ChangeAnswer or Stopped or Tested:
                 CheckAfter(Pause);
                 break;
             case ReplicaEvent.NeedsFencing:
@@ -146,6 +152,12 @@ internal sealed class ProcedureActor(IActorRef node, ProcedurePorts ports) : Unt
                 () => ports.StopDaemons(stop), error => new Stopped(input, procedure!, error),
                 fault => new Stopped(input, procedure!, fault.Message));
         }
+        else if (step.Test is var (action, then))
+        {
+            Context.Run(
+                () => ports.Test(action), outcome => new Tested(input, outcome is null ? null : then(outcome)),
+                fault => new Tested(input, then(new TestOutcome($"Internal error: {fault.Message}"))));
+        }
         else
         {
             Take(input, step);
@@ -186,4 +198,6 @@ internal sealed class ProcedureActor(IActorRef node, ProcedurePorts ports) : Unt
     private sealed record CheckFailed(string Error);
 
     private sealed record Stopped(HealthInput Input, Procedure Procedure, string Error);
+
+    private sealed record Tested(HealthInput Input, ProcedureStep? Step);
 }

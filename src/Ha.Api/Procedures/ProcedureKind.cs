@@ -1,3 +1,4 @@
+using Ha.Api.Procedures.ClusterTests;
 using Ha.Api.Replies;
 using Ha.Health;
 using Ha.InformationBase.Model;
@@ -28,6 +29,9 @@ internal sealed record ProcedureStep(Procedure? Next, params IReadOnlyList<CibCh
 
     /// <summary>Daemons to stop. If that fails, so does the procedure.</summary>
     public DaemonStop? Stop { get; init; }
+
+    /// <summary>Work on this host, and the step that follows from its outcome.</summary>
+    public (TestAction Action, Func<TestOutcome, ProcedureStep> Then)? Test { get; init; }
 }
 
 /// <summary>The decision on a <see cref="ProcedureRequest"/>.</summary>
@@ -72,6 +76,11 @@ internal abstract class ProcedureKind(string name, params string[] arguments)
 
     /// <summary>Returns the changes that cancel the procedure in its current phase.</summary>
     public abstract IEnumerable<CibChange> Undo(Cib cib, Procedure procedure);
+
+    /// <summary>Returns the driver's next step while the procedure is being canceled, or null to wait.</summary>
+    public virtual ProcedureStep? NextUndo(HealthInput input, Procedure procedure) => new(
+        procedure with { State = procedure.Error.Length > 0 ? ProcedureStates.Failed : ProcedureStates.Canceled },
+        [.. Undo(input.Cib, procedure)]);
 
     /// <summary>Returns false once a running procedure has done something that cannot be undone.</summary>
     public virtual bool CanCancel(Procedure procedure) => true;

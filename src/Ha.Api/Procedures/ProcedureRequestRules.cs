@@ -1,4 +1,5 @@
 using Ha.Actors.Membership;
+using Ha.Api.Procedures.ClusterTests;
 using Ha.Api.Replies;
 using Ha.Health;
 using Ha.Health.Facts;
@@ -102,6 +103,7 @@ internal static class ProcedureRequestRules
     private static Procedure Completed(
         Procedure wanted, ProcedureKind kind, HealthInput input, ProcedureRequest request, Requester requester) =>
         (kind is NodePatch ? NodePatch.WithOptions(wanted, request, requester)
+            : kind is ClusterTest ? ClusterTest.WithOptions(wanted, request)
             : kind is ScheduledProcedure ? ScheduledProcedure.WithOptions(wanted, request, input.Now) : wanted) with
         {
             Id = $"{input.Now}-{input.View.CommitIndex}",

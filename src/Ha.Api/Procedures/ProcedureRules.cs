@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Procedures.ClusterTests;
 using Ha.Api.Replies;
 using Ha.Health;
 using Ha.Health.Records;
@@ -24,6 +25,7 @@ internal static class ProcedureRules
     [
         ClusterStop.Stop, ClusterStop.Dissolve, ClusterLeave.Kind, NodePatch.Kind, DatabaseRestart.Kind,
         DatabaseReclone.Kind, RollingRestart.Kind, ScheduledProcedure.Switchover, ScheduledProcedure.Restart,
+        ClusterTest.Kind,
     ];
 
     /// <summary>Returns the rules for a name, or null for those of a later release.</summary>
@@ -117,7 +119,7 @@ internal static class ProcedureRules
     public static string TextOf(Procedure one) => (one.State, KindOf(one.Kind)) switch
     {
         (ProcedureStates.Failed, _) => one.Error,
-        (ProcedureStates.Canceling, _) => "Canceling.",
+        (ProcedureStates.Canceling, _) => $"{one.Error} Canceling.".TrimStart(),
         (_, null) => $"A newer version of ha reports the step '{one.Phase}'.",
         (ProcedureStates.Canceled, var kind) => $"Canceled. {kind.DescribeCancel(one)}",
         (_, var kind) => kind.Describe(one),
@@ -126,9 +128,7 @@ internal static class ProcedureRules
     private static ProcedureStep? Drive(HealthInput input, ProcedureKind kind, Procedure one) => one.State switch
     {
         ProcedureStates.Running => kind.Next(input, one),
-        ProcedureStates.Canceling => new ProcedureStep(
-            one with { State = one.Error.Length > 0 ? ProcedureStates.Failed : ProcedureStates.Canceled },
-            [.. kind.Undo(input.Cib, one)]),
+        ProcedureStates.Canceling => kind.NextUndo(input, one),
         _ when input.Now >= ExpiresAt(one) => new ProcedureStep(null, one.Remove(input.Cib.Configuration)),
         _ => null,
     };

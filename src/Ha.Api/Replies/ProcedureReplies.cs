@@ -5,7 +5,8 @@ namespace Ha.Api.Replies;
 /// <summary>The body of POST /v1/procedures.</summary>
 /// <param name="Action">What to do: start, cancel or continue.</param>
 /// <param name="Key">The procedure: cluster-stop, cluster-dissolve, cluster-leave/NODE, node-patch/NODE,
-/// db-restart/RESOURCE, db-reclone/RESOURCE/NODE, scheduled-switchover/RESOURCE or scheduled-restart/RESOURCE.</param>
+/// db-restart/RESOURCE, db-reclone/RESOURCE/NODE, scheduled-switchover/RESOURCE, scheduled-restart/RESOURCE or
+/// cluster-test.</param>
 /// <param name="DryRun">True to run the checks and change nothing.</param>
 /// <param name="Yes">True to confirm, as with --yes.</param>
 /// <param name="Reason">The reason for the event log.</param>
@@ -15,13 +16,33 @@ namespace Ha.Api.Replies;
 /// <param name="Error">For continue: why the caller's step failed; omitted if it succeeded.</param>
 /// <param name="DelaySeconds">For a scheduled procedure: the time until it begins.</param>
 /// <param name="To">For scheduled-switchover: the node of the new primary; omitted for any.</param>
+/// <param name="Test">For cluster-test: its options.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ProcedureRequest(
     string Action, string Key, bool DryRun = false, bool Yes = false, string? Reason = null, int? TimeoutSeconds = null,
-    bool Reboot = false, bool Attended = false, string? Error = null, long? DelaySeconds = null, string? To = null)
+    bool Reboot = false, bool Attended = false, string? Error = null, long? DelaySeconds = null, string? To = null,
+    TestOptions? Test = null)
 {
     public const string Start = "start", Cancel = "cancel", Continue = "continue";
 }
+
+/// <summary>The options of <c>ha test cluster</c>.</summary>
+/// <param name="Only">The only service to test.</param>
+/// <param name="NoOutages">True to run only the checks that interrupt nothing.</param>
+/// <param name="HangDaemon">True to make a daemon hang too.</param>
+/// <param name="CutLink">True to cut a cluster link too.</param>
+/// <param name="DbUser">The user who writes rows to each database; omitted to write none.</param>
+/// <param name="DbName">The database in which that user may create a table.</param>
+/// <param name="DbSecret">The name of the secret with that user's password.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record TestOptions(
+    string? Only = null, bool NoOutages = false, bool HangDaemon = false, bool CutLink = false, string? DbUser = null,
+    string? DbName = null, string? DbSecret = null);
+
+/// <summary>When <c>ha test cluster</c> last showed that a service fails over.</summary>
+/// <param name="At">The time, in ISO 8601 format (UTC).</param>
+/// <param name="ChangedSince">What has changed since: definition, fencing, nodes or version.</param>
+internal sealed record ProofReply(string At, IReadOnlyList<string> ChangedSince);
 
 /// <summary>A long operation that the cluster carries out.</summary>
 /// <param name="Key">Its kind, followed by its resource and node.</param>

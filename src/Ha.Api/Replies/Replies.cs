@@ -139,6 +139,9 @@ internal sealed record ResourceReply
     /// <summary>The nodes that could take it over; omitted for a fence device and a disabled resource.</summary>
     public IReadOnlyList<string>? CanFailOverTo { get; init; }
 
+    /// <summary>Its last failover in a test that passed; omitted if it has had none.</summary>
+    public ProofReply? FailoverProved { get; init; }
+
     /// <summary>The other nodes that should be able to run it, but are not ready or are banned by failures.</summary>
     public IReadOnlyList<string>? NotReadyOn { get; init; }
 
@@ -418,6 +421,7 @@ internal sealed record CompletionReply
 [JsonSerializable(typeof(ConditionsReply))]
 [JsonSerializable(typeof(ProcedureRequest))]
 [JsonSerializable(typeof(ProcedureAnswer))]
+[JsonSerializable(typeof(TestReportReply))]
 [JsonSerializable(typeof(ProceduresReply))]
 [JsonSerializable(typeof(RecordsReply))]
 [JsonSerializable(typeof(WhyReply))]

@@ -9,6 +9,7 @@ using Ha.Health.Records;
 using Ha.Health.Sources;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Resources.Linux.Cgroups;
 
@@ -30,8 +31,9 @@ internal static class StatusView
         var coordinator = view.Epoch is EpochState.Active active ? active.Coordinator : "";
         var conditions = Conditions.Of(input);
         var outages = conditions.Where(one => Incidents.IsServiceOutage(one.Kind.Code)).ToLookup(one => one.Subject);
+        var proofs = FailoverProof.AllOf(cib.Configuration);
         var resources = cib.Configuration.Resources
-            .Select(resource => WithFailover(ResourceOf(resource, input, outages), input)).ToList();
+            .Select(resource => WithFailover(ResourceOf(resource, input, outages), input, proofs)).ToList();
         var nodes = NodesOf(view, plan, coordinator, local)
             .ConvertAll(node => WithSilence(HostNotes.WithRecentFencing(node, cib, now), view))
             .ConvertAll(node => node with { WebUrl = WebRecords.UrlOf(cib, node.Name) });
@@ -69,7 +71,8 @@ internal static class StatusView
         };
     }
 
-    private static ResourceReply WithFailover(ResourceReply resource, HealthInput input)
+    private static ResourceReply WithFailover(
+        ResourceReply resource, HealthInput input, ValueMap<FailoverProof> proofs)
     {
         if (!input.View.IsActive || input.Targets.GetValueOrDefault(resource.Id) is not { } targets)
         {
@@ -77,10 +80,14 @@ internal static class StatusView
         }
 
         var check = CheckOf(input.Cib, targets.Set.Members.FirstOrDefault(one => one.Id == resource.Id));
-        var members = resource.Members.Select(member => WithFailover(member, input)).ToList();
+        var members = resource.Members.Select(member => WithFailover(member, input, proofs)).ToList();
         return resource with
         {
             CanFailOverTo = FencedFailover.TargetsOf(input.Cib.Configuration, input.Plan, targets),
+            FailoverProved = proofs.GetValueOrDefault(targets.Set.Tops[0].Id) is { } proof
+                ? new(
+                    ReplyTime.Of(ClockCorrection.DateOf(input.Cib, proof.At)), proof.ChangesIn(input.Cib, targets.Set))
+                : null,
             NotReadyOn = targets.Obstacles.Count > 0 ? targets.Obstacles.ConvertAll(one => one.Node) : null,
             Check = check,
             Members = members,

@@ -9,6 +9,9 @@ public static class ProcedureNames
     /// <summary>The kinds that work on one node at a time.</summary>
     public const string NodePatch = "node-patch", RollingRestart = "rolling-restart";
 
+    /// <summary>The kind that causes faults on purpose.</summary>
+    public const string ClusterTest = "cluster-test";
+
     /// <summary>The kinds that begin at a later time.</summary>
     public const string ScheduledSwitchover = "scheduled-switchover", ScheduledRestart = "scheduled-restart";
 }

@@ -112,7 +112,7 @@ internal static class StatusText
             where service.CanFailOverTo is not null && (checks.Count > 0 || !isSingle)
             let nodes = isSingle ? "-" : service.CanFailOverTo is { Count: > 4 } many ? $"{many.Count} nodes"
                 : TextTable.List(service.CanFailOverTo!.DefaultIfEmpty("no node"))
-            select new[] { $"  {service.Id}", nodes, string.Join("; ", checks) }).ToList();
+            select new[] { $"  {service.Id}", nodes, string.Join("; ", checks.Concat(ProofText(service))) }).ToList();
         if (rows.Count > 0)
         {
             var table = new TextTable(new(NameWidth), new(22, Gap: 1));
@@ -121,6 +121,13 @@ internal static class StatusText
             text.Append('\n').Append(table);
         }
     }
+
+    private static IEnumerable<string> ProofText(ResourceReply service) => service.FailoverProved switch
+    {
+        null => [],
+        { ChangedSince: [] } proof => [$"failover proved on {proof.At.Split('T')[0]}"],
+        var proof => [$"failover proved on {proof.At.Split('T')[0]} (changed since: {string.Join(", ", proof.ChangedSince)})"],
+    };
 
     private static string CheckText(ResourceReply resource) => resource.Check switch
     {

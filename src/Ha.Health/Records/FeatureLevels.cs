@@ -55,6 +55,9 @@ internal static class FeatureLevels
     /// <summary>The first level that adopts an OCF agent's database, and that drives scheduled procedures.</summary>
     public const int DatabaseProcedures = 4;
 
+    /// <summary>The first level at which a daemon takes part in <c>ha test cluster</c>.</summary>
+    public const int ClusterTests = 4;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -101,6 +104,8 @@ internal static class FeatureLevels
             change is CibChange.SetConfiguration && AgentHandover.Pending(after).Any()),
         new("'ha db schedule'", DatabaseProcedures, Adds(configuration =>
             Procedure.AllOf(configuration).Where(one => one.StartsAt is not null).Select(one => one.Id))),
+        new("'ha test cluster'", ClusterTests, Adds(configuration => Procedure.AllOf(configuration)
+            .Where(one => one.Kind == ProcedureNames.ClusterTest).Select(one => one.Id))),
         new("alerts about conditions and outages", Conditions, Adds(configuration =>
             configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];

@@ -64,6 +64,14 @@ internal static class RecordRegistry
         {
             IsReadable = text => UnreadableStatus.Parse(text) is not null,
         },
+        Option(TestRun.Option + "*", "'ha test cluster'", "until the next test") with
+        {
+            IsReadable = text => TestRun.Parse(text) is not null,
+        },
+        Option(FailoverProof.Option, "'ha test cluster'", Permanent) with
+        {
+            IsReadable = text => FailoverProof.Parse(text) is not null,
+        },
         Option(AdminEpoch.Option, "'ha takeover'", Permanent) with
         {
             IsReadable = text => AdminEpoch.Parse(text) is not null,

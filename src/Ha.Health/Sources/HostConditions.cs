@@ -1,3 +1,4 @@
+using Ha.Actors.Fencing;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -65,6 +66,7 @@ internal static class HostConditions
 
         var resets = input.Cib.Status.Fencing
             .Where(one => one.Target == record.Node && one is { State: FencingState.Succeeded, Action: not "on" })
+            .Where(one => one.Executor.Length > 0 && !TestFencing.Includes(one))
             .Select(one => one.CompletedAt).Concat(record.Crashes).Count(at => last - at < ResetWindowSeconds);
         return resets < MinResets ? [] :
         [

@@ -7,10 +7,13 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
+using Ha.Node.ClusterTests;
 using Ha.Node.Commands;
 using Ha.Node.Events;
 using Ha.Node.Hosts;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux;
+using Ha.Resources.Workload;
 
 namespace Ha.Node.Hosting;
 
@@ -21,6 +24,7 @@ internal sealed partial class NodeHost
     private readonly StateTimes _stateTimes;
     private readonly FailureTrackingReceiver _deliveries;
     private readonly QuietLogTimer _quietLog;
+    private HostTestActions? _testActions;
 
     /// <summary>The path of the node.conf that the next daemon will read.</summary>
     public required string NodeFilePath { get; init; }
@@ -62,7 +66,20 @@ internal sealed partial class NodeHost
 
     private void StartDrivingProcedures() => _system.ActorOf(ProcedureActor.PropsOf(_node, new ProcedurePorts(
         new OwnHost(_incarnation, HostBoot.CurrentName, process => Directory.Exists($"/proc/{process}")), Observe,
-        HostService.Stop)));
+        HostService.Stop, action => (_testActions ??= CreateTestActions()).Run(action))));
+
+    private HostTestActions CreateTestActions()
+    {
+        var secrets = _settings.OpenSecrets();
+        var workloads = BuiltInAgents.Catalog.All.Select(agent => agent.Workload).OfType<WorkloadKind>();
+        return new(
+            new HostInventory(
+                _settings, _settings.FenceAgentsWith(secrets), () => View, () => ClusterSeconds, new HostReader()),
+            new HostFaults(
+                () => View, one => _builtIn.Kill(one.ResourceId) || _cgroups.KillProcesses(one.ResourceId, one.Agent),
+                () => _link.RingAddresses),
+            new TestClients(() => View.Cib, workloads, secrets));
+    }
 
     private void StartReportingConditions() => _system.ActorOf(ConditionActor.PropsOf(_node, new ConditionPorts(
         _incarnation, Observe, cib => FeatureLevels.Of(cib) >= FeatureLevels.Conditions,

@@ -1,5 +1,7 @@
 using Ha.Api.Procedures;
+using Ha.Api.Procedures.ClusterTests;
 using Ha.Health;
+using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Simulation.Fakes;
@@ -7,6 +9,9 @@ namespace Ha.Simulation.Fakes;
 /// <summary>Runs a <see cref="ProcedureActor"/> in each daemon, and simulates its host.</summary>
 internal sealed class SimulatedProcedures(SimulatedCluster cluster)
 {
+    private static readonly TimeSpan s_faultTime = TimeSpan.FromSeconds(60);
+
+    private readonly HashSet<(string Step, string Kind)> _tested = [];
     private readonly HashSet<(string Host, int Incarnation)> _stopping = [];
 
     /// <summary>The IDs of the client processes that exist.</summary>
@@ -18,8 +23,33 @@ internal sealed class SimulatedProcedures(SimulatedCluster cluster)
         ProcedureActor.PropsOf(host.Node!, new ProcedurePorts(
             new OwnHost(incarnation, BootOf(host), Clients.Contains),
             (view, now) => Task.FromResult(new HealthInput(view, PolicyEngine.Plan(view.Cib, now), now, host.Local)),
-            Stop)),
+            Stop, action => Task.FromResult<TestOutcome?>(Test(host, action)))),
         "procedures");
+
+    private TestOutcome Test(SimulatedHost host, TestAction action)
+    {
+        if (_tested.Add((action.StepId, action.Kind)) && FaultOf(host, action) is { } fault)
+        {
+            cluster.Scheduler.After(TimeSpan.FromSeconds(2), fault);
+        }
+
+        return new(Host: new TestedHost(host.Name, "", "", "", []));
+    }
+
+    private Action? FaultOf(SimulatedHost host, TestAction action) => action.Kind switch
+    {
+        TestStep.Kill => () => host.Truth.Stop(action.Services[0]),
+        TestStep.RestartDaemon => () => cluster.Leave(host.Name, keepsResources: true, TimeSpan.FromSeconds(2)),
+        TestStep.HangDaemon => () => cluster.Pause(host.Name, s_faultTime, withEngine: false),
+        TestStep.CutLink => () => CutLink(host),
+        _ => null,
+    };
+
+    private void CutLink(SimulatedHost host)
+    {
+        cluster.Network.Split([.. cluster.Hosts.Select(one => one == host ? 1 : 0)]);
+        cluster.Scheduler.After(s_faultTime, () => cluster.Network.Split([.. cluster.Hosts.Select(_ => 0)]));
+    }
 
     private Task<string> Stop(DaemonStop stop)
     {

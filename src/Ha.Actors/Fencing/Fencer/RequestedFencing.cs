@@ -106,7 +106,8 @@ internal static class RequestedFencing
         }
 
         step.Warn($"Fencing {target} ({request.Action}): {request.Reason}");
-        var forbidden = FencingFacts.ForbiddenDevices(step.Cib, step.Self, step.ClusterTime);
+        var forbidden = FencingFacts.ForbiddenDevices(step.Cib, step.Self, step.ClusterTime)
+            .AddRange(TestFencing.OtherDevices(step.Cib.Configuration, request));
         var plan = FencingMachine.Plan(
             step.Cib.Configuration, target, request.Action, forbidden, step.View.SilenceOf(target).ReportedOffBy);
         FencingJobs.Start(step, new FencingJob(request.Id, request, IsForEpoch: false, plan), TimeSpan.Zero);

@@ -2,8 +2,7 @@ using Ha.Api;
 
 namespace Ha.Cli.Commands.Failover;
 
-/// <summary>Measures the outage of a TCP or HTTP service. Requests are sent at a fixed rate without waiting for earlier
-/// ones, so a request that hangs does not lengthen the measured outage.</summary>
+/// <summary>Measures the outage of a TCP or HTTP service.</summary>
 /// <param name="Probe">The request.</param>
 /// <param name="Length">How long requests are sent.</param>
 /// <param name="Interval">The time between requests.</param>
@@ -12,8 +11,6 @@ internal sealed record ServiceTest(ServiceProbe Probe, TimeSpan Length, TimeSpan
 {
     /// <summary>The default time between requests.</summary>
     public static readonly TimeSpan DefaultInterval = TimeSpan.FromMilliseconds(50);
-
-    private const int MaxPendingRequests = 200;
 
     // The first request also loads code and resolves the name.
     private static readonly TimeSpan s_firstTimeout = TimeSpan.FromSeconds(10);
@@ -34,11 +31,11 @@ internal sealed record ServiceTest(ServiceProbe Probe, TimeSpan Length, TimeSpan
         enough.CancelAfter(Length);
         var injected = fault?.Inject(call, enough) ?? Task.FromResult<int?>(null);
         var (tally, began) = (new ServiceTally(), TimeProvider.System.GetTimestamp());
-        await Send(tally, began, () => !cancel.IsCancellationRequested
+        await tally.Measure(Probe.Send, Interval, began, () => !cancel.IsCancellationRequested
             && !(enough.IsCancellationRequested && injected.IsCompleted));
         var end = TimeProvider.System.GetElapsedTime(began) + Settle;
-        await Send(
-            tally, began, () => !cancel.IsCancellationRequested && tally.IsDown
+        await tally.Measure(
+            Probe.Send, Interval, began, () => !cancel.IsCancellationRequested && tally.IsDown
                 && TimeProvider.System.GetElapsedTime(began) < end);
         var reply = tally.Reply(injected.IsCompleted ? await injected : null);
         call.Print(reply, AvailabilityJson.Default.AvailabilityReply, ServiceTally.Text);
@@ -50,24 +47,5 @@ internal sealed record ServiceTest(ServiceProbe Probe, TimeSpan Length, TimeSpan
         }
 
         return reply.Good && reply.RunExitCode is null or 0 ? ExitCode.Ok : ExitCode.Failed;
-    }
-
-    private async Task Send(ServiceTally tally, long began, Func<bool> isWanted)
-    {
-        var pending = new Queue<(TimeSpan At, Task<string?> Error)>();
-        var isSending = true;
-        while ((isSending = isSending && isWanted()) || pending.Count > 0)
-        {
-            if (isSending && pending.Count < MaxPendingRequests)
-            {
-                pending.Enqueue((TimeProvider.System.GetElapsedTime(began), Probe.Send()));
-            }
-
-            await Task.Delay(Interval, TimeProvider.System);
-            while (pending.TryPeek(out var first) && first.Error.IsCompleted)
-            {
-                tally.Add(first.At, await pending.Dequeue().Error);
-            }
-        }
     }
 }

@@ -50,8 +50,10 @@ internal sealed class TestCommand(CommandRoot root)
 
     private IEnumerable<string> KindNames => Databases.Select(one => one.Name).Concat(["http", "tcp"]);
 
-    public static void AddTo(CommandRoot root) =>
-        root.Add(new Command("test", "Test a failover from a client's point of view") { new TestCommand(root).Failover() });
+    public static void AddTo(CommandRoot root) => root.Add(new Command("test", "Test the whole cluster, or one failover from a client's point of view")
+    {
+        ClusterTestCommands.Cluster(), ClusterTestCommands.Report(), new TestCommand(root).Failover(),
+    });
 
     private Command Failover()
     {

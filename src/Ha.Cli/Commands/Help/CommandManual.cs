@@ -301,14 +301,20 @@ internal static class CommandManual
             ("Preview a restore", "ha restore /root/ha-backup.tar --dry-run"),
             ("Restore a reinstalled host's settings, cluster key and secrets from its backup", "ha restore /root/ha-backup.tar --host")),
         new("test", Verify, """
-            Measures how a failover affects a service. It connects to the service as a client while you, or the --run
-            command, cause the failover. Run it on a host that stays up. It needs no ha daemon.
+            'ha test cluster' proves a cluster before production, or in a maintenance window. It shows its plan, and
+            after your confirmation moves and kills each service, restarts each daemon, and fences each node. It stops
+            at the first surprise, and returns each service to its node.
+
+            'ha test failover' measures how one failover affects a service. It connects as a client while you, or the
+            --run command, cause the failover. Run it on a host that stays up. It needs no ha daemon.
 
             For http and tcp, it opens a new connection for each request and reports the longest outage. An HTTP status
             of 400 or above counts as a failure. For a database, it writes numbered test rows to that database and
             verifies that every acknowledged row survived. The exit status is 1 if the service did not recover, data was
             lost, or the --run command failed.
             """,
+            ("Show the plan of a test of the whole cluster", "ha test cluster --dry-run"),
+            ("Save the report of the last such test", "ha test report --html /root/cluster-test.html"),
             ("Fence n1, and measure the resulting outage of a web service", "ha test failover http://10.0.0.100/ --run 'ha node fence n1 --yes'"),
             ("Measure the outages of a TCP service for two minutes", "ha test failover 10.0.0.100 --kind tcp --port 25 --for 2m"),
             ("Fence n1, and verify that PostgreSQL loses no acknowledged writes", "ha test failover 10.0.0.200 --user app --run 'ha node fence n1 --yes'")),

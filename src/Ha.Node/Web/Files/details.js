@@ -62,9 +62,11 @@ export async function details(name) {
   }
 }
 
-function failover({ canFailOverTo, notReadyOn, check }) {
+function failover({ canFailOverTo, notReadyOn, check, failoverProved: proof }) {
   return section('Failover', [
     canFailOverTo && ['Can fail over to', canFailOverTo.join(', ') || 'no node'],
+    canFailOverTo && ['Last proved', proof ? proof.at.split('T')[0] : "never; run 'ha test cluster'"],
+    proof?.changedSince.length > 0 && ['Changed since', proof.changedSince.join(', ')],
     notReadyOn && ['Not ready on', notReadyOn.join(', ')],
     check && ['Check', check === 'none' ? 'none, so a hang goes unnoticed' : check.replace('-', ' ')],
   ]);

@@ -158,10 +158,19 @@ public sealed class ResourceCgroups : IDisposable
     /// <param name="resource">The ID of the resource or clone instance.</param>
     /// <param name="agent">The resource's agent, which is needed because a systemd unit has its own cgroup.</param>
     public ResourceUsage? UsageOf(string resource, AgentName? agent = null) =>
-        PopulatedCgroupOf(resource) is { Length: > 0 } group ? ResourceUsage.Of(group)
-            : _slice.Length > 0 && agent?.Class is "systemd" or "service" && UnitNames.Normalize(agent.Type) is { } unit
-                ? ResourceUsage.Of(Path.Combine(_slice, unit))
-                : null;
+        CgroupOf(resource, agent) is { } group ? ResourceUsage.Of(group) : null;
+
+    /// <summary>Kills a resource's processes, as a crash would. Returns false if none are found.</summary>
+    public bool KillProcesses(string resource, AgentName? agent)
+    {
+        if (CgroupOf(resource, agent) is not { } group || !Cgroup.IsPopulated(group))
+        {
+            return false;
+        }
+
+        Cgroup.Kill(group);
+        return true;
+    }
 
     /// <summary>Stops watching all resources. Cgroups that still contain processes remain.</summary>
     public void Dispose()
@@ -174,6 +183,12 @@ public sealed class ResourceCgroups : IDisposable
             Cgroup.Remove(_own);
         }
     }
+
+    private string? CgroupOf(string resource, AgentName? agent) =>
+        PopulatedCgroupOf(resource) is { Length: > 0 } group ? group
+            : _slice.Length > 0 && agent?.Class is "systemd" or "service" && UnitNames.Normalize(agent.Type) is { } unit
+                ? Path.Combine(_slice, unit)
+                : null;
 
     private string NonScopeCgroupOf(string resource) => Path.Combine(_own, CgroupRules.ScopeOf(resource)[3..^6]);
 

@@ -1,15 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ha.Api;
 using Ha.Api.Replies;
 
-namespace Ha.Cli.Commands.Failover;
+namespace Ha.Api;
 
 /// <summary>Computes outages from the results of requests, in the order in which they were sent. An outage lasts from
 /// the last successful request before a failure to the next successful one.</summary>
 internal sealed class ServiceTally
 {
     private const int MaxErrorKinds = 10;
+    private const int MaxPendingRequests = 200;
 
     private readonly Dictionary<string, int> _errors = new(StringComparer.Ordinal);
     private (TimeSpan Length, TimeSpan At) _longest;
@@ -43,6 +43,31 @@ internal sealed class ServiceTally
         if (_errors.Count < MaxErrorKinds || _errors.ContainsKey(error))
         {
             _errors[error] = _errors.GetValueOrDefault(error) + 1;
+        }
+    }
+
+    /// <summary>Sends requests at a fixed rate without waiting for earlier ones, so that a request that hangs does not
+    /// lengthen the measured outage.</summary>
+    /// <param name="send">Sends a request, and returns its error or null.</param>
+    /// <param name="interval">The time between requests.</param>
+    /// <param name="began">The timestamp of the start of the test.</param>
+    /// <param name="isWanted">Returns false to end.</param>
+    public async Task Measure(Func<Task<string?>> send, TimeSpan interval, long began, Func<bool> isWanted)
+    {
+        var pending = new Queue<(TimeSpan At, Task<string?> Error)>();
+        var isSending = true;
+        while ((isSending = isSending && isWanted()) || pending.Count > 0)
+        {
+            if (isSending && pending.Count < MaxPendingRequests)
+            {
+                pending.Enqueue((TimeProvider.System.GetElapsedTime(began), send()));
+            }
+
+            await Task.Delay(interval, TimeProvider.System);
+            while (pending.TryPeek(out var first) && first.Error.IsCompleted)
+            {
+                Add(first.At, await pending.Dequeue().Error);
+            }
         }
     }
 

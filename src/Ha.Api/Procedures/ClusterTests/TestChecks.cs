@@ -1,0 +1,105 @@
+using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.Health.Sources;
+using Ha.InformationBase.Apply;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.InformationBase.Records;
+
+namespace Ha.Api.Procedures.ClusterTests;
+
+/// <summary>Judges the cluster during a <see cref="ClusterTest"/>. Pure functions, whose texts are whole
+/// sentences.</summary>
+internal static class TestChecks
+{
+    /// <summary>Returns why the cluster is not ready for a further step, or null. The failure of an earlier test does
+    /// not count.</summary>
+    public static string? WhyUnhealthy(HealthInput input, Procedure procedure)
+    {
+        var cib = CibChanges.Apply(input.Cib, procedure.Remove(input.Cib.Configuration)).Cib;
+        var status = StatusView.Of(input with { View = input.View with { Cib = cib } });
+        if (PatchRules.WhyNotReady(status) is not { } why)
+        {
+            return HealthyTime.IsVerified(cib, HealthyTime.ServicesOf(cib))
+                ? null : "The other nodes have not reached every service.";
+        }
+
+        return status.Conditions?.FirstOrDefault(one => !one.Accepted && one.Severity != Verdict.Info) is { } first
+            ? $"The cluster is {status.State}. {first.Text}" : TestText.Sentence(why);
+    }
+
+    /// <summary>Returns why a service could not fail over, or null.</summary>
+    public static string? WhyStuck(HealthInput input, TestState state) => (
+        from id in state.Procedure.Words(TestState.Services)
+        let targets = input.Targets.GetValueOrDefault(id)
+        where targets is { Obstacles: [_, ..] }
+        select TestText.Sentence(targets.Obstacles[0].Text)).FirstOrDefault();
+
+    /// <summary>Returns something that the step should not have caused, or null.</summary>
+    public static string? Surprise(HealthInput input, TestState state) =>
+        WrongReboot(input.Cib, state) ?? StartAtBoot(input.Cib, state) ?? ServiceFailure(input, state)
+        ?? (input.Cib.Revision == state.Run.Revision ? null : "The configuration was changed during the test.");
+
+    /// <summary>Returns what the step has been waiting for in vain.</summary>
+    public static string WhyOverdue(HealthInput input, TestState state)
+    {
+        var (step, limit) = (state.Step, $"within {state.Procedure.TimeoutSeconds} s");
+        if (state.Nodes.FirstOrDefault(node => TestState.DaemonOf(input.Cib, node).Length == 0) is { } absent)
+        {
+            return $"{absent} did not rejoin the cluster {limit}. "
+                + (step.ResetsHost ? "Check that the host has booted, and that ha.service is enabled there." : "Run 'systemctl status ha' there.");
+        }
+
+        return state.Procedure.Phase switch
+        {
+            TestState.Drain => $"The resources of {step.Node} did not stop or move {limit}.",
+            TestState.Verify when step.ResetsHost => $"No host was reset {limit}.",
+            _ => $"The step did not end {limit}. {WhyUnhealthy(input, state.Procedure)}".TrimEnd(),
+        };
+    }
+
+    // Of a pair whose nodes have lost each other, either may win the fence race.
+    private static string? WrongReboot(Cib cib, TestState state)
+    {
+        var (step, rebooted) = (state.Step, state.Nodes.Where(node => state.HasRebooted(cib, node)).ToList());
+        var isRace = step.Kind is TestStep.HangDaemon or TestStep.CutLink && state.Nodes.Count() == 2;
+        var wrong = rebooted.Find(node => isRace ? rebooted.Count > 1 : !step.ResetsHost || node != step.Node);
+        return wrong is null ? null
+            : step.Kind is TestStep.Fence or TestStep.Failover
+                ? $"The fencing of {step.Node} has reset {wrong}. Correct the device's address or plug for each of the two nodes."
+                : $"{wrong} has rebooted, which this step should not cause. Run 'ha fence history' and 'journalctl -b -1' there.";
+    }
+
+    private static string? StartAtBoot(Cib cib, TestState state) => (
+        from node in cib.Status.Nodes
+        where state.HasRebooted(cib, node.Name) && state.Procedure.Phase == TestState.Verify
+        from history in node.History
+        where history.Entries.Any(entry =>
+            entry is { IsProbe: true, Status: OperationStatus.Done, ExitCode: OcfExit.Ok or OcfExit.RunningPromoted })
+        where ServiceSet.Of(cib.Configuration, history.ResourceId) is { IsClone: false }
+        select $"{history.ResourceId} was running on {node.Name} after its boot, although the cluster had not started it. Keep the host from starting it, as with 'systemctl disable'.")
+        .FirstOrDefault();
+
+    // A database's agent reports a failure in the ordinary course of a failover.
+    private static string? ServiceFailure(HealthInput input, TestState state)
+    {
+        var killed = state.Step.Kind == TestStep.Kill
+            ? ServiceSet.Of(input.Cib.Configuration, state.Step.Resource) : null;
+        var others = HealthyTime.ServicesOf(input.Cib).Where(one => one.Agent?.Class != "ha").Except(killed?.Members ?? []);
+        if (state.Step.Kind != TestStep.RestartDaemon
+            && HealthyTime.FailureSince(input.Cib, others, state.Began) is { } failure)
+        {
+            return $"{failure}.";
+        }
+
+        if (state.Step.Kind != TestStep.Move && state.Procedure.Phase != TestState.Drain)
+        {
+            return null;
+        }
+
+        return ServiceConditions.Unreached(input.Cib).FirstOrDefault()?.Text
+            ?? input.Targets.Values.SelectMany(one => one.Obstacles).Where(one => one.NeedsCleanup)
+                .Select(one => $"{one.Text}.").FirstOrDefault();
+    }
+}

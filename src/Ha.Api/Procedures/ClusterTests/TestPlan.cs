@@ -1,0 +1,140 @@
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Facts;
+using Ha.InformationBase.Checks;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.InformationBase.Records;
+using Ha.Resources.Fencing;
+
+namespace Ha.Api.Procedures.ClusterTests;
+
+/// <summary>Chooses the steps of a <see cref="ClusterTest"/>. Pure functions.</summary>
+/// <remarks>Each fencing level is first tried on a drained node. A device that reports success without doing anything
+/// is therefore found before a service could run twice because of it.</remarks>
+internal static class TestPlan
+{
+    /// <summary>Returns the IDs of the services that should run. An address that follows a database's primary is
+    /// tested with that database.</summary>
+    public static List<string> ServicesOf(HealthInput input, string? only) =>
+    [
+        .. from set in ServiceSet.AllOf(input.Cib.Configuration)
+           let id = set.Tops[0].Id
+           where input.Targets.ContainsKey(id) && !ServiceSet.FollowsPromotable(input.Cib.Configuration, id)
+           where only is null || WithFollowers(input.Cib, id).Contains(ServiceSet.Of(input.Cib.Configuration, only)!)
+           select id,
+    ];
+
+    /// <summary>Returns a service, and those that must run with its promoted instance.</summary>
+    public static List<ServiceSet> WithFollowers(Cib cib, string id) =>
+        ServiceSet.Of(cib.Configuration, id) is not { } own ? [] :
+        [
+            own,
+            .. ServiceSet.AllOf(cib.Configuration).Where(set => own.Tops is [Clone { IsPromotable: true }]
+                && own.Members.Any(member => set.Followed.Contains(member.Id))),
+        ];
+
+    /// <summary>Returns the node of a service or of its promoted instance. It is empty for other clones, and while the
+    /// service does not run on exactly one node.</summary>
+    public static string HolderOf(HealthInput input, string id)
+    {
+        var set = ServiceSet.Of(input.Cib.Configuration, id);
+        var plan = input.Plan.Resources.FirstOrDefault(one => set is { Members: [var top, ..] } && one.Id == top.Id);
+        var nodes = set?.Tops[0] is Clone clone ? (clone.IsPromotable ? plan?.PromotedOn : null) : plan?.ActiveOn;
+        return nodes is [var only] ? only : "";
+    }
+
+    public static TestRun Of(HealthInput input, Procedure wanted, TestOptions options, List<string> services)
+    {
+        var nodes = input.Plan.Nodes.Select(node => node.Name).Where(name => IsTestable(input.Cib, name)).ToList();
+        List<TestStep> steps = [.. nodes.Select(node => new TestStep(TestStep.Inspect, node)), new(TestStep.Health)];
+        List<string> notTested = [];
+        if (!options.NoOutages)
+        {
+            var placed = services.FindAll(id => HolderOf(input, id).Length > 0);
+            steps.AddRange(placed.SelectMany(id => StepsOfService(input, id)));
+            steps.AddRange(nodes.Select(node => new TestStep(TestStep.RestartDaemon, node)));
+            var fencings = nodes.SelectMany(node => Fencings(input.Cib, node, notTested)).ToList();
+            steps.AddRange(fencings);
+            steps.AddRange(fencings.Count == 0 ? [] : Failovers(placed, options));
+            notTested.AddRange(services.Select(id => WhyNotMeasured(input.Cib, id, options)).OfType<string>());
+        }
+
+        return new TestRun(
+            wanted.StartedBy, input.Now, input.Cib.Revision, !options.NoOutages, steps, [.. notTested.Distinct()], []);
+    }
+
+    private static bool IsTestable(Cib cib, string node) =>
+        TestState.DaemonOf(cib, node).Length > 0 && !Witnesses.Contains(cib.Configuration, node);
+
+    private static List<TestStep> StepsOfService(HealthInput input, string id)
+    {
+        var (home, kill) = (HolderOf(input, id), new TestStep(TestStep.Kill, Resource: id));
+        var others = input.Targets[id].Nodes.FindAll(node => node != home);
+        return others is [] ? [kill]
+            : [.. others.Append(home).Select(node => new TestStep(TestStep.Move, node, id)), kill];
+    }
+
+    private static IEnumerable<TestStep> Failovers(List<string> services, TestOptions options) =>
+    [
+        .. services.Select(id => new TestStep(TestStep.Failover, Resource: id)),
+        .. services.Take(options.HangDaemon ? 1 : 0).Select(id => new TestStep(TestStep.HangDaemon, Resource: id)),
+        .. services.Take(options.CutLink ? 1 : 0).Select(id => new TestStep(TestStep.CutLink, Resource: id)),
+    ];
+
+    private static List<TestStep> Fencings(Cib cib, string node, List<string> notTested)
+    {
+        if (!cib.Configuration.IsFencingEnabled || cib.Configuration.Nodes.Count < 2)
+        {
+            notTested.Add("fencing and failover, because the cluster has no fencing or only one node.");
+            return [];
+        }
+
+        if (PreviewView.LosesQuorumWithout(cib, node))
+        {
+            notTested.Add($"the fencing of {node}, because the other nodes would lose quorum.");
+            return [];
+        }
+
+        List<TestStep> steps = [];
+        foreach (var level in FencingDevices.Attempts(cib.Configuration, node))
+        {
+            var devices = string.Join('+', level.Select(device => device.Id));
+            if (level.Any(Reboots))
+            {
+                steps.Add(new TestStep(TestStep.Fence, node, Devices: devices));
+                continue;
+            }
+
+            notTested.Add($"the fencing of {node} with {devices}, because that does not reboot a running host.");
+        }
+
+        return steps;
+    }
+
+    private static bool Reboots(Primitive device) => !StorageFencing.IsDevice(device)
+        && device.Agent!.Type is not "fence_kdump" && !StorageFencing.FabricAgents.Contains(device.Agent.Type)
+        && FencingDevices.AgentAction("reboot", FencingDevices.ParametersOf(device)) == "reboot";
+
+    private static string? WhyNotMeasured(Cib cib, string id, TestOptions options)
+    {
+        var members = WithFollowers(cib, id).SelectMany(set => set.Members).ToList();
+        if (DatabaseView.Find(cib, id) is not null)
+        {
+            return !members.SelectMany(VirtualAddresses.Of).Any() ? $"the writes to {id}, because it has no virtual IP."
+                : options.DbUser is null ? $"the writes to {id}. To test them, add --db-user and --db-secret." : null;
+        }
+
+        return TestedEndpoints(cib, [id]).Any() ? null
+            : $"the outages of {id}, because it has no check that other nodes run through a virtual IP.";
+    }
+
+    /// <summary>Returns the addresses at which a client can check the services.</summary>
+    public static IEnumerable<ServiceEndpoint> TestedEndpoints(Cib cib, IEnumerable<string> services)
+    {
+        var members = services.SelectMany(id => WithFollowers(cib, id)).SelectMany(set => set.Members).ToList();
+        return ServiceEndpoint.AllOf(cib.Configuration).Values
+            .Where(endpoint => endpoint.IsRemote && members.Exists(member => member.Id == endpoint.AddressResource));
+    }
+}

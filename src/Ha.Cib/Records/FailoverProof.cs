@@ -1,0 +1,62 @@
+using System.Text.Json;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+
+namespace Ha.InformationBase.Records;
+
+/// <summary>A service that has survived the fencing of its node in a <see cref="TestRun"/> that passed.</summary>
+/// <param name="Service">The ID of its first top-level resource.</param>
+/// <param name="At">When the run ended, in Unix seconds.</param>
+/// <param name="Digests">A digest of each thing that the failover depended on: definition, fencing, nodes and
+/// version.</param>
+public sealed record FailoverProof(string Service, long At, SortedDictionary<string, string> Digests)
+{
+    /// <summary>The cluster option with all proofs.</summary>
+    public const string Option = JsonRecords.Prefix + "failover-proofs";
+
+    /// <summary>Returns the proofs, or null if the text has none.</summary>
+    public static List<FailoverProof>? Parse(string? text) => JsonRecords.Parse(text, TestRunJson.Default.Proofs);
+
+    /// <summary>Returns the stored proofs by service.</summary>
+    public static ValueMap<FailoverProof> AllOf(Configuration configuration) =>
+        (Parse(configuration.Property(Option)) ?? []).DistinctBy(one => one.Service)
+            .ToValueMap(one => one.Service, one => one);
+
+    /// <summary>Returns the change that adds proofs, and drops those of services that are gone.</summary>
+    public static CibChange.SetProperty Store(Cib cib, IEnumerable<string> services, long now)
+    {
+        var proofs = services.Select(id => ServiceSet.Of(cib.Configuration, id)).OfType<ServiceSet>()
+            .Select(set => new FailoverProof(set.Tops[0].Id, now, DigestsOf(cib, set)))
+            .Concat(Parse(cib.Configuration.Property(Option)) ?? [])
+            .Where(one => ServiceSet.Of(cib.Configuration, one.Service) is not null).DistinctBy(one => one.Service);
+        return new(Option, JsonSerializer.Serialize([.. proofs], TestRunJson.Default.Proofs), "");
+    }
+
+    /// <summary>Returns the keys of the <see cref="Digests"/> that differ now.</summary>
+    public List<string> ChangesIn(Cib cib, ServiceSet set) =>
+        [.. DigestsOf(cib, set).Where(now => Digests.GetValueOrDefault(now.Key) != now.Value).Select(now => now.Key)];
+
+    private static SortedDictionary<string, string> DigestsOf(Cib cib, ServiceSet set)
+    {
+        var configuration = cib.Configuration;
+        var levels = configuration.FencingLevels.Select(level =>
+            $"{level.Target} {level.TargetPattern} {level.TargetValue} {level.Index} {string.Join('+', level.Devices)}");
+        return new(StringComparer.Ordinal)
+        {
+            ["definition"] = DigestOf(set.Members.Select(TextOf)),
+            ["fencing"] = DigestOf(
+                [.. DeviceTargets.Enabled(configuration).Select(TextOf), .. levels, $"{configuration.IsFencingEnabled}"]),
+            ["nodes"] = DigestOf(configuration.Nodes.Select(node => node.Name)),
+            ["version"] = DigestOf(cib.Status.Nodes.Select(node => node.Attributes.EffectiveValue(NodeVersions.Attribute))
+                .OfType<string>().Distinct()),
+        };
+    }
+
+    // Every viewer can read a digest, and could use it to guess a password.
+    private static string TextOf(Primitive primitive) => $"{primitive.Id} {primitive.Agent} " + string.Join(
+        ' ', primitive.Parameters.EffectiveValues().Where(pair => !SecretChecks.IsSecret(pair.Key)));
+
+    private static string DigestOf(IEnumerable<string> lines) =>
+        JsonRecords.NameOf("", string.Join('\n', lines.Order(StringComparer.Ordinal)));
+}

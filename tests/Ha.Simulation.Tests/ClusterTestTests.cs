@@ -1,0 +1,189 @@
+using Ha.Actors.Replication;
+using Ha.Api.Procedures;
+using Ha.Api.Procedures.ClusterTests;
+using Ha.Api.Replies;
+using Ha.Api.Views;
+using Ha.Health;
+using Ha.Health.Records;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Policy;
+using Ha.Simulation.Fakes;
+
+namespace Ha.Simulation.Tests;
+
+/// <summary><c>ha test cluster</c> passes on a sound cluster, names what is wrong with another, and leaves each service
+/// where it was.</summary>
+public sealed class ClusterTestTests
+{
+    private const string Key = ProcedureNames.ClusterTest;
+
+    private const string Services = """
+        rsc-defaults.resource-stickiness = 100
+        resources { web.agent = "ocf:lab:a", mail.agent = "ocf:lab:b" }
+        """;
+
+    private const string TwoLevels = """
+        fencing { bmc.agent = fence_lab, pdu.agent = fence_lab }
+        fencing-levels { n1 = [[bmc], [pdu]], n2 = [[bmc], [pdu]] }
+        """;
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_sound_cluster_passes_and_has_its_failovers_proved(int nodes)
+    {
+        using var scene = Started(nodes);
+        var run = RunToEnd(scene, new TestOptions(HangDaemon: true, CutLink: true));
+        Assert.Equal((TestRun.Passed, "", null), (run.Verdict, Find(scene)!.Error, run.NotRestored));
+        Assert.Equal(
+            ["inspect", "health", "move", "kill", "restart-daemon", "fence", "failover", "hang-daemon", "cut-link"],
+            run.Steps.Where(step => step.State == TestStep.Passed).Select(step => step.Kind).Distinct());
+        Assert.Equal(
+            run.Steps.Count(step => step is { ResetsHost: true, State: TestStep.Passed }),
+            scene.Cluster.Hosts.Sum(host => host.Truth.Boots - 1));
+        Assert.Equal(("HEALTHY", "", ""), (Status(scene).State, ChangesOf(scene, "web"), ChangesOf(scene, "mail")));
+
+        scene.Apply($"{Services}\nfencing.other.agent = fence_lab\nresources.web.params.port = 81");
+        Assert.Equal(("definition fencing", "fencing"), (ChangesOf(scene, "web"), ChangesOf(scene, "mail")));
+    }
+
+    [Fact]
+    public void Each_level_is_used_by_itself()
+    {
+        using var scene = Started(2, TwoLevels);
+        List<string> reboots = [];
+        scene.Cluster.DeviceFaults = call =>
+        {
+            reboots.AddRange(call.Action == "reboot" ? [$"{call.DeviceId} {call.Target}"] : []);
+            return FencingFaults.None;
+        };
+        Assert.Equal(TestRun.Passed, RunToEnd(scene, new TestOptions(Only: "web")).Verdict);
+        Assert.Equal(["bmc n1", "pdu n1", "bmc n2", "pdu n2"], reboots.SkipLast(1));
+    }
+
+    [Theory]
+    [InlineData("pretends", "bmc reported success, but n1 was not reset")]
+    [InlineData("dead second level", "The fencing of n1 has failed: pdu: the device is not responding")]
+    [InlineData("swapped", "The fencing of n1 has reset n2")]
+    [InlineData("no boot", "n1 did not rejoin the cluster within 600 s")]
+    public void A_planted_fault_is_named_and_nothing_runs_twice(string fault, string expected)
+    {
+        using var scene = Started(3, TwoLevels + "\nfencing-levels.n3 = [[bmc]]");
+        scene.Cluster.DeviceFaults = call => new FencingFaults
+        {
+            OnlyPretends = fault == "pretends",
+            IsDead = fault == "dead second level" && call is { DeviceId: "pdu", Action: "reboot" },
+            Controls = fault == "swapped" && call.Target == "n1" ? "n2" : "",
+        };
+        scene.Cluster.BootTime = fault == "no boot" ? (TimeSpan.FromDays(1), TimeSpan.FromDays(1)) : scene.Cluster.BootTime;
+        var run = RunToEnd(scene, new TestOptions(Only: "mail"));
+        Assert.Equal(TestRun.Failed, run.Verdict);
+        Assert.Contains(
+            expected, Assert.Single(run.Steps, step => step.State == TestStep.Failed).Text, StringComparison.Ordinal);
+        Assert.Empty(FailoverProof.AllOf(scene.Cib.Configuration));
+    }
+
+    [Theory]
+    [InlineData(TestStep.Move, TestState.Recover)]
+    [InlineData(TestStep.Kill, TestState.Verify)]
+    [InlineData(TestStep.Fence, TestState.Drain)]
+    [InlineData(TestStep.Fence, TestState.Verify)]
+    [InlineData(TestStep.Failover, TestState.Recover)]
+    public void A_canceled_test_leaves_everything_where_it_was(string kind, string phase)
+    {
+        using var scene = Started(3);
+        var run = RunToEnd(scene, new TestOptions(), () =>
+        {
+            scene.Until(
+                () => Find(scene) is { } one && (new TestState(one).Step.Kind, one.Phase) == (kind, phase), seconds: 900);
+
+            // The driver commits a phase before the other nodes see it.
+            var (procedure, seen) = (Find(scene)!, Latest(scene)!);
+            var cancel = (procedure with { State = ProcedureStates.Canceling }).Store(seen.Cib.Configuration);
+            scene.Cluster.Propose(seen.Self, "cancel", cancel);
+        });
+        Assert.Equal((TestRun.Canceled, null), (run.Verdict, run.NotRestored));
+        scene.Stays(() => Status(scene).State == "HEALTHY", seconds: 30);
+    }
+
+    [Fact]
+    public void Only_the_test_without_outages_starts_without_confirmation_and_on_a_degraded_cluster()
+    {
+        using var scene = Started(3);
+        Assert.Contains("needs confirmation", Decide(scene, new(ProcedureRequest.Start, Key)).Text, StringComparison.Ordinal);
+        scene.Commit(new CibChange.SetMeta("power", "target-role", "Stopped", ""));
+        Assert.Contains("only while the cluster is HEALTHY", Decide(scene, new(ProcedureRequest.Start, Key, Yes: true)).Text, StringComparison.Ordinal);
+
+        var request = new ProcedureRequest(ProcedureRequest.Start, Key, Test: new(NoOutages: true));
+        scene.Commit(Decide(scene, request).Procedure!.Store(scene.Cib.Configuration));
+        scene.Until(() => Find(scene) is { State: ProcedureStates.Failed });
+        Assert.Contains("DEGRADED", Find(scene)!.Error, StringComparison.Ordinal);
+        Assert.Null(scene.Cib.Configuration.Property(TestRun.Option));
+
+        scene.Commit(new CibChange.SetMeta("power", "target-role", null, ""));
+        scene.Commit(Decide(scene, request).Procedure!.Store(scene.Cib.Configuration));
+        scene.Until(() => Find(scene) is { State: ProcedureStates.Done });
+        Assert.All(scene.Cluster.Hosts, host => Assert.Equal(1, host.Truth.Boots));
+    }
+
+    private static TestRun RunToEnd(Scene scene, TestOptions options, Action? meanwhile = null)
+    {
+        var before = (scene.Where("web"), scene.Where("mail"));
+        var decision = Decide(scene, new(ProcedureRequest.Start, Key, Yes: true, Test: options));
+        Assert.True(decision.Procedure is not null, decision.Text);
+        scene.Commit(decision.Procedure.Store(scene.Cib.Configuration));
+        meanwhile?.Invoke();
+        scene.Until(() => Find(scene) is { IsActive: false }, seconds: 3000);
+        scene.Stays(() => true, seconds: 1);
+        var run = TestRun.Parse(scene.Cib.Configuration.Property(TestRun.Option))!;
+        scene.Stays(() => run.Verdict == TestRun.Failed || before == (scene.Where("web"), scene.Where("mail")), seconds: 1);
+        Assert.All(scene.Cib.Configuration.Nodes, node => Assert.Null(node.Attributes.EffectiveValue("standby")));
+        return run;
+    }
+
+    private static ReplicaView? Latest(Scene scene) =>
+        scene.Cluster.Hosts.Select(host => host.View).MaxBy(view => view?.CommitIndex);
+
+    private static Procedure? Find(Scene scene) =>
+        Latest(scene) is { } view ? Procedure.AllOf(view.Cib.Configuration).FirstOrDefault() : null;
+
+    private static HealthInput Input(Scene scene)
+    {
+        var host = scene.Cluster.Hosts.First(one => one.View is { IsActive: true });
+        return new(host.View!, PolicyEngine.Plan(host.View!.Cib, host.Seconds), host.Seconds, host.Local);
+    }
+
+    private static StatusReply Status(Scene scene) => StatusView.Of(Input(scene));
+
+    private static string ChangesOf(Scene scene, string id) =>
+        string.Join(' ', Status(scene).Resources.Single(one => one.Id == id).FailoverProved!.ChangedSince);
+
+    private static ProcedureDecision Decide(Scene scene, ProcedureRequest request) =>
+        ProcedureRequestRules.Decide(Input(scene), request, new Requester("root", "", ""));
+
+    private static Scene Started(int nodes, string fencing = "fencing.power.agent = fence_lab")
+    {
+        var scene = new Scene(nodes, isEmbedded: true, lostAfter: LostAfterOption.Default, hasProcedures: true);
+        scene.Cluster.WaitsForOwnFencing = true;
+        scene.Apply($"{fencing}\n{Services}");
+        PublishLevels(scene.Cluster, 0);
+        scene.Stays(() => true, seconds: 30);
+        return scene;
+    }
+
+    // The simulator's daemons do not publish their feature level.
+    private static void PublishLevels(SimulatedCluster cluster, int round)
+    {
+        foreach (var host in cluster.Hosts)
+        {
+            if (host.View is { IsActive: true } view
+                && Actors.Reports.ReportRules.Pending(view, FeatureLevels.Attribute, $"{FeatureLevels.Current}") is { } level)
+            {
+                cluster.Propose(host.Name, $"level-{host.Name}-{round}", level);
+            }
+        }
+
+        cluster.Scheduler.After(TimeSpan.FromMilliseconds(500), () => PublishLevels(cluster, round + 1));
+    }
+}
