@@ -94,7 +94,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
 
         var id = InstanceId.ResourceOf(request.ResourceId);
         var parameters = ParametersOf(id);
-        if (request.Action == OperationName.ReloadAgent && Known(id) is { Role: not ServerRole.Stopped }
+        if (request.Action == OperationName.ReloadAgent && Known(id) is { UsesParameters: true }
             && await parameters.Change(request.Parameters, IsSame, cancel) is [_, ..] unrecorded)
         {
             return (OcfExit.Failed, unrecorded);

@@ -6,6 +6,11 @@ internal sealed partial class DatabaseInstance
     // True from a launch with new values until the server responds or returns to the old ones.
     private bool _isTryingParameters;
 
+    /// <summary>True if a server runs with the present parameters, or is about to. One that has never come up with
+    /// them, as in a mistyped data directory, must get their correction at once.</summary>
+    public bool UsesParameters =>
+        Role != ServerRole.Stopped && (_state.WasUp || _isRepairing || _server.Process.IsAlive());
+
     /// <summary>Rejects new values at once if they name a program or a file that this host lacks.</summary>
     public async Task CheckParameters(CancellationToken cancel)
     {

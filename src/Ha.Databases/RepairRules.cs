@@ -58,6 +58,12 @@ public static class RepairRules
             return DatabaseMachine.Hold($"{reason}. The agent does not replace the data automatically, because the resource parameter 'rejoin' is not set to 'clone' (full copy)", cluster);
         }
 
+        // A rewind that fails leaves data that only a whole new copy can replace.
+        if (rewinds && server.DiskWarning.Length > 0)
+        {
+            return new DatabaseDecision(DatabaseAction.Wait, "the data must be rewound with pg_rewind, which waits until the disk has room");
+        }
+
         if (rewinds)
         {
             return Attempt(state, cluster, new DatabaseDecision(DatabaseAction.Rewind, $"rewinding the data on {cluster.Self} with pg_rewind, because {reason}"), now)

@@ -246,7 +246,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
             async () => await _server.QueryColumn(AwaitsSpaceSql, CancellationToken.None) is [_]);
         var running = view with
         {
-            WhyUnready = difference,
+            WhyUnready = difference.Length > 0 || !isReplica ? difference : _drifts.LoginProblem,
             WriteError = awaitsSpace ? "it found its disk full, and tries again only once a minute" : "",
             IsWritable = isReplica ? !status.IsSealed : !status.IsReadOnly || status.Source is null,
             Position = view.Identity == 0 ? default : _server.PositionAt(status.Number),

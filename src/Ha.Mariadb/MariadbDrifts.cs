@@ -39,6 +39,10 @@ internal sealed class MariadbDrifts(MariadbServer server)
     /// <summary>Why the server needs a restart; empty if it does not.</summary>
     public string RestartReason { get; private set; } = "";
 
+    /// <summary>Why a replica could not log in to its primary again; empty if it could. After a switchover, the other
+    /// servers could not log in to it either.</summary>
+    public string LoginProblem { get; private set; } = "";
+
     /// <summary>See <see cref="ServerView.Settings"/>.</summary>
     public string? Digests => _digests.Poll(async () => await server.QueryColumn(
         $"select concat_ws('|', {string.Join(", ", s_compared.Select(name => $"@@global.{name}"))})", CancellationToken.None)
@@ -117,6 +121,9 @@ internal sealed class MariadbDrifts(MariadbServer server)
         }
 
         // An existing connection survives a change of the password, which would otherwise go unnoticed.
+        LoginProblem = status.Source is not { IsRunning: true, Host: var host } ? "" : _login.Poll(async () =>
+            await MariadbInspection.LoginError(server.Settings, host, CancellationToken.None) is { Length: > 0 } error
+                ? $"the replica is replicating, but a new connection to the primary would fail ({error}). Correct the resource's replication_password parameter" : "");
         return status.Source is not { } source ? [] :
         [
             source.Filters.Length == 0 ? "" : $"the replica skips transactions because of {source.Filters}. Remove that replication filter",
@@ -126,10 +133,7 @@ internal sealed class MariadbDrifts(MariadbServer server)
                 : $"the replica has {status.Dialect.Delay.Option} = {source.Delay.TotalSeconds:0}, so it applies each transaction that many seconds late, "
                     + $"and cannot be promoted or follow a new primary until it has caught up. To remove the delay, run '{status.Dialect.Delay.RemoveSql}' on the replica. "
                     + "If no primary is running, wait for one first, because that SQL can discard the relay log",
-            !source.IsRunning ? "" : _login.Poll(async () =>
-                await MariadbInspection.LoginError(
-                    server.Settings, source.Host, CancellationToken.None) is { Length: > 0 } error
-                    ? $"the replica is replicating, but a new connection to the primary would fail ({error}). Correct the resource's replication_password parameter" : ""),
+            LoginProblem,
         ];
     }
 

@@ -7,7 +7,7 @@ namespace Ha.Postgres;
 internal sealed class NextStart(PostgresServer server)
 {
     // For a file that the configuration only names or includes.
-    private static readonly TimeSpan s_longestInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_longestInterval = TimeSpan.FromMinutes(1);
 
     // An administrator who has corrected such a file is waiting.
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);

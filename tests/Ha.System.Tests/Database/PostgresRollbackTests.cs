@@ -75,6 +75,20 @@ public sealed class PostgresRollbackTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_corrected_data_directory_takes_effect_at_once_if_no_server_has_started()
+    {
+        using var farm = await Start();
+        await Task.WhenAll(farm.Done("n2", "stop"), farm.Done("n1", "stop"));
+        farm.Typo = "-mistyped";
+        await farm.Done("n1", "start");
+        farm.Typo = "";
+        await farm.Done("n1", "reload-agent");
+        Assert.Equal(7, (await farm.Order("n1", "monitor")).Code);
+        await farm.Done("n1", "start");
+        await farm.Until("the data", async () => await farm.Ask("n1", "select count(*) from t") == "1");
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_standby_gets_a_change_first_and_returns_to_the_settings_with_which_it_started()
     {
         using var farm = await Start();

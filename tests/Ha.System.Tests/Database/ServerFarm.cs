@@ -131,6 +131,9 @@ internal sealed class ServerFarm : IDisposable
     /// <summary>Sets a resource parameter for later actions.</summary>
     public void SetParameter(string name, string value) => _parameters[name] = value;
 
+    /// <summary>What later actions append to the parameter pgdata.</summary>
+    public string Typo { get; set; } = "";
+
     public string DataOf(string node) => Path.Combine(Folder, node);
 
     /// <summary>Orders something of a node's agent.</summary>
@@ -147,7 +150,7 @@ internal sealed class ServerFarm : IDisposable
                 Node = node,
                 Parameters = ValueMap<string>.Of(_parameters.Where(pair => pair.Key != "replication_user").Concat(
                 [
-                    new("pgdata", DataOf(node)), new("config", DataOf(node) + ".conf"), new("bindir", BinFolder),
+                    new("pgdata", DataOf(node) + Typo), new("config", DataOf(node) + ".conf"), new("bindir", BinFolder),
                     new("replication_user", _parameters.GetValueOrDefault("replication_user") ?? User),
                     new("port", Port.ToString(CultureInfo.InvariantCulture)),
                     new("socket_folder", Path.Combine(Folder, "run-" + node)),

@@ -241,6 +241,9 @@ public sealed class MariadbExistingDataTests
         await farm.Rule("n1", "set global rpl_semi_sync_master_timeout = 1000");
         await farm.Until("the timeout", async () => await farm.Rule("n1", "select @@rpl_semi_sync_master_timeout") == "4294967295");
 
+        farm.Parameters["replication_password"] = "mistyped";
+        await farm.Reports("n2", "a new connection to the primary would fail");
+        await farm.Until("the mark", () => Task.FromResult(farm.Cluster.Attribute("n2", "mariadb-unready-db") is not null));
         await farm.Rule("n1", "alter user replicator identified by 'second'");
         farm.Parameters["replication_password"] = "second";
         await farm.Order("n2", "monitor");

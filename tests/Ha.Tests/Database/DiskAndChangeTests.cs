@@ -24,6 +24,13 @@ public sealed class DiskAndChangeTests
         IsWritable = true, Disk = new DiskUse("/data", 0), WriteError = "a write to /data fails",
     };
 
+    [Theory, InlineData(true, DatabaseAction.Wait), InlineData(false, DatabaseAction.Rewind)]
+    public void A_rewind_waits_for_room(bool isFull, DatabaseAction expected) => Assert.Equal(
+        expected,
+        RepairRules.Repair(
+            new() { Rejoin = RejoinPolicy.Clone }, new DatabaseState(), s_primary with { Self = "n2" },
+            isFull ? s_full : s_replica, new Divergence("it has diverged") { CanRewind = true }, TimeSpan.Zero).Action);
+
     [Theory, InlineData(true, true, false), InlineData(true, false, true), InlineData(false, true, true)]
     public void A_primary_that_may_have_gone_on_alone_is_replaced_only_with_accept_loss(
         bool isUnfenced, bool goesOn, bool isPromoted)
