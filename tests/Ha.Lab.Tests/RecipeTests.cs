@@ -16,6 +16,9 @@ public sealed class RecipeTests
     public void The_cluster_test_passes_on_sound_clusters_and_names_each_planted_fault() =>
         ManualTests.Play("cluster-test");
 
+    [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/fencing")]
+    public void The_agents_for_Proxmox_vCenter_and_AWS_work_with_what_init_writes() => ManualTests.Play("hypervisors");
+
     [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "release/guests")]
     public void A_container_fails_over_and_a_virtual_machine_migrates() => ManualTests.Play("guests");
 

@@ -62,9 +62,11 @@ internal static class TestReportText
         $"Cluster test{(report.HasOutages ? "" : " without outages")}: {report.Verdict.ToUpperInvariant()}";
 
     private static string Summary(TestReportReply report) =>
-        $"{report.StartedBy} started it at {report.StartedAt}, with configuration revision {report.Revision}. "
-        + (report.EndedAt is null ? "" : $"It ended at {report.EndedAt}. ")
+        $"{report.StartedBy} started it at {TimeOf(report.StartedAt)}, with configuration revision {report.Revision}. "
+        + (report.EndedAt is null ? "" : $"It ended at {TimeOf(report.EndedAt)}. ")
         + $"{report.Steps.Count(step => step.State == TestStep.Passed)} of {report.Steps.Count} steps have passed.";
+
+    private static string TimeOf(string iso) => $"{iso.Split('.')[0].Replace('T', ' ')} UTC";
 
     private static string StateOf(TestStepReply step) => step.State.Replace('-', ' ');
 

@@ -24,8 +24,8 @@ begin() { ha test cluster --yes --no-wait "$@"; }
 
 # Clears what a planted fault has left, once all three nodes are back.
 recover() {
-  calm 3 || return
-  ha procedures cancel cluster-test
-  ha cleanup --yes
-  ha status --exit-code
+  calm 3 > /dev/null
+  if ended failed; then ha procedures cancel cluster-test; fi
+  ha cleanup vip
+  healthy 3
 }

@@ -34,7 +34,7 @@ internal static class TestChecks
         from id in state.Procedure.Words(TestState.Services)
         let targets = input.Targets.GetValueOrDefault(id)
         where targets is { Obstacles: [_, ..] }
-        select TestText.Sentence(targets.Obstacles[0].Text)).FirstOrDefault();
+        select $"{targets.Obstacles[0].Text}.").FirstOrDefault();
 
     /// <summary>Returns something that the step should not have caused, or null.</summary>
     public static string? Surprise(HealthInput input, TestState state) =>

@@ -126,17 +126,16 @@ internal static class RecipeFencing
         var known = request.FenceMetadata?.Parameters ?? [];
         List<string> needed = isBmc ? ["username"] : [.. AgentSnippet.Required(known, isFencing: true).Select(one => one.Name)];
         var values = needed.Select(name => (Name: name, Value: (string?)null)).ToList();
-        if (needed.Contains("username") && (isBmc || known.Any(one => one.Name == "password"))
+
+        // fence_pve has a default user, who needs a password too.
+        var logsIn = needed.Contains("username") || agent == "fence_pve";
+        if (logsIn && (isBmc || known.Any(one => one.Name == "password"))
             && !request.FenceParameters.Any(one => one.Name is "identity_file" or "password_script"))
         {
             values.Add(("password", "secret://fence"));
         }
 
-        if (agent == DefaultAgent)
-        {
-            values.Add(("lanplus", "true"));
-        }
-
+        values.AddRange(Beyond(agent, name => request.FenceParameters.Any(one => one.Name == name)));
         values.RemoveAll(value => request.FenceParameters.Any(one => one.Name == value.Name
             && (one.Node is null || (isPerNode && value.Value is null))));
         values.AddRange(request.FenceParameters.Where(one => one.Node is null)
@@ -144,6 +143,21 @@ internal static class RecipeFencing
         return string.Join(", ", values.Select(one =>
             $"{HoconWriter.Key(one.Name)} = {draft.Value(one.Value, $"the fence device's {one.Name}", $"--fence-param {one.Name}=VALUE")}"));
     }
+
+    // Returns what an agent needs although its metadata does not require it. A null value must be filled in.
+    private static IEnumerable<(string Name, string? Value)> Beyond(string agent, Func<string, bool> isGiven) =>
+        agent switch
+        {
+            DefaultAgent => [("lanplus", "true")],
+
+            // The agent would take the target's name for that of its Proxmox node.
+            "fence_pve" when !isGiven("pve_node") => [("pve_node_auto", "true")],
+
+            // The agent would send the password over plain HTTP.
+            "fence_vmware_rest" when !isGiven("ssl_insecure") => [("ssl_secure", "true")],
+            "fence_aws" => isGiven("access_key") ? [("region", null), ("secret_key", "secret://fence")] : [("region", null)],
+            _ => [],
+        };
 
     private static string OneDevice(RecipeRequest request, string agent, string shared) => $$"""
         fencing {
