@@ -34,7 +34,10 @@ internal sealed class ServerInspection(IDatabaseAdapter adapter, Func<Exception,
         observed = ConnectionRules.Apply(adapter.Policy, observed, result, _outcome.Add(true, (ulong)result.Outcome));
         if (_unserved.Poll(FindUnservedAddresses) is { Length: > 0 } addresses)
         {
-            observed = observed.WithWarnings($"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make the database server listen on all addresses, and restart it");
+            // A primary that is not ready could not switch over, which is what ends the outage.
+            var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make the database server listen on all addresses, and restart it";
+            var isReplica = _facts.Record is { } record && record.Primary != _facts.Cluster.Self;
+            observed = observed.WithWarnings(problem) with { WhyUnready = isReplica ? problem : observed.WhyUnready };
         }
 
         return WithDifference(observed);

@@ -146,7 +146,7 @@ public sealed class ClusterTestTests
         scene.Cluster.Hosts.Select(host => host.View).MaxBy(view => view?.CommitIndex);
 
     private static Procedure? Find(Scene scene) =>
-        Latest(scene) is { } view ? Procedure.AllOf(view.Cib.Configuration).FirstOrDefault() : null;
+        Latest(scene) is { } view ? Procedure.AllOf(view.Cib.Configuration).SingleOrDefault() : null;
 
     private static HealthInput Input(Scene scene)
     {

@@ -89,6 +89,19 @@ public sealed class PostgresRollbackTests
     }
 
     [Fact, Requires(Need.Postgres)]
+    public async Task A_standby_that_others_could_not_reach_is_no_target_for_a_switchover()
+    {
+        using var farm = await Start();
+        await farm.Done("n2", "stop");
+        farm.Set("n2", "listen_addresses = ''");
+        await farm.Done("n2", "start");
+        farm.Cluster.SetOption("/vip", "192.0.2.100");
+        await farm.Reports("n1", "cannot connect to its server");
+        await farm.Until("both marks", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-rejected-by-db") == "n2"
+            && farm.Cluster.Attribute("n2", "postgresql-unready-db") is not null));
+    }
+
+    [Fact, Requires(Need.Postgres)]
     public async Task A_standby_gets_a_change_first_and_returns_to_the_settings_with_which_it_started()
     {
         using var farm = await Start();
