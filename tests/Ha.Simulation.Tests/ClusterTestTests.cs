@@ -96,7 +96,8 @@ public sealed class ClusterTestTests
         var run = RunToEnd(scene, new TestOptions(), () =>
         {
             scene.Until(
-                () => Find(scene) is { } one && (new TestState(one).Step.Kind, one.Phase) == (kind, phase), seconds: 900);
+                () => Find(scene) is { } one && (new TestState(one).Step.Kind, one.Phase) == (kind, phase),
+                seconds: 900);
 
             // The driver commits a phase before the other nodes see it.
             var (procedure, seen) = (Find(scene)!, Latest(scene)!);
