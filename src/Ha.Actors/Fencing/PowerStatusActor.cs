@@ -295,7 +295,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
         CibChange?[] changes =
         [
             PowerStatusRules.ChangeAfter(configuration, next, asked, result),
-            PowerStatusRules.FailureAfter(configuration, record, failure, result),
+            PowerStatusRules.FailureAfter(_view, record, failure, result),
         ];
         changes.OfType<CibChange>().ToList().ForEach(Propose);
     }

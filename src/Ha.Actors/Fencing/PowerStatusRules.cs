@@ -233,13 +233,14 @@ public static class PowerStatusRules
 
     /// <summary>Returns the change that stores the second failed verification in a row, or that removes it; or
     /// null.</summary>
-    /// <param name="configuration">The committed configuration.</param>
+    /// <param name="view">The committed state.</param>
     /// <param name="before">The record before the verification.</param>
     /// <param name="failure">What to store.</param>
     /// <param name="result">The device's answer.</param>
     public static CibChange? FailureAfter(
-        Configuration configuration, PowerRecord before, UnreadableStatus failure, FenceResult result)
+        ReplicaView view, PowerRecord before, UnreadableStatus failure, FenceResult result)
     {
+        var configuration = view.Cib.Configuration;
         var isStored = UnreadableStatus.AllOf(configuration)
             .Any(one => (one.Device, one.Target) == (failure.Device, failure.Target));
         if (result.Succeeded || result.IsUnsupported)
@@ -247,8 +248,14 @@ public static class PowerStatusRules
             return isStored ? failure.Remove(configuration) : null;
         }
 
-        return !isStored && before.Failed.Contains(failure.Device) ? failure.Store() : null;
+        return !isStored && before.Failed.Contains(failure.Device) && !IsFencingFailing(view) ? failure.Store() : null;
     }
+
+    // A failed fencing is reported with the device's error, so an alert for each other node would only repeat it.
+    private static bool IsFencingFailing(ReplicaView view) => view.Cib.Status.Fencing
+        .Where(one => one.State != FencingState.Pending && !IsRunning(view, one.Target))
+        .GroupBy(one => one.Target)
+        .Any(ofNode => ofNode.Last().State == FencingState.Failed);
 
     /// <summary>Returns the changes that remove the records of devices and nodes that are gone.</summary>
     public static IEnumerable<CibChange> Removals(Configuration configuration) =>

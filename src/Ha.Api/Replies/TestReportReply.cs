@@ -18,7 +18,7 @@ internal sealed record TestStepReply(
     string Kind, string Node, string Resource, string Title, string State, string Text, long Seconds,
     IReadOnlyList<TestOutage>? Outages);
 
-/// <summary>The result of <c>ha test report</c>. Schema ha/cluster-test/1.</summary>
+/// <summary>The result of <c>ha test report</c>. Schema ha/testreport/1.</summary>
 /// <param name="Verdict">The result: passed, failed, canceled or running.</param>
 /// <param name="HasOutages">False for a test with --no-outages.</param>
 /// <param name="StartedBy">The user who started it.</param>
@@ -34,7 +34,7 @@ internal sealed record TestReportReply(
     IReadOnlyList<TestStepReply> Steps, IReadOnlyList<string> NotTested, IReadOnlyList<string> NotRestored,
     IReadOnlyList<TestedHost> Hosts)
 {
-    public string Schema { get; init; } = "ha/cluster-test/1";
+    public string Schema { get; init; } = "ha/testreport/1";
 
     /// <summary>Returns the report of the running or last test of a mode, or null if there has been none.</summary>
     public static TestReportReply? Of(Cib cib, bool hasOutages)

@@ -111,6 +111,13 @@ public sealed class CommandTests : IAsyncLifetime
         {
             await BalancerDryRun.Check(_node, path);
         }
+        else if (path == "test cluster")
+        {
+            // No resource runs on this node. ClusterTestTests covers a healthy cluster.
+            var (code, _, error) = await CommandLine.Run(_node, "test", "cluster", "--dry-run");
+            Assert.Equal(ExitCode.Refused, code);
+            Assert.Contains("only while the cluster is HEALTHY", error, StringComparison.Ordinal);
+        }
         else if (path == "init")
         {
             var target = Path.Combine(_node.Folder, "new.conf");
@@ -430,6 +437,8 @@ public sealed class CommandTests : IAsyncLifetime
                 "router" or "balancer" or "server" => "a",
                 "command" when path == "node patch" => "true",
                 "mark" => "no-reads",
+                "action" => "switchover",
+                "time" => "90m",
                 // With a valid file, it would wait for the interface.
                 "file" when path == "vrrp run" => "/nonexistent/vrrp.conf",
                 "file" when path == "vrrp check" => File("vrrp.conf", OfNoInterface),

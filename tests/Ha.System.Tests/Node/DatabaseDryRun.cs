@@ -23,7 +23,8 @@ internal static class DatabaseDryRun
         node.Become(CibChanges.Apply(node.View.Cib, new CibChange.SetConfiguration(read.Configuration, "", null, "")).Cib);
 
         var (code, output, error) = await CommandLine.Run(node, [.. path.Split(' '), .. arguments, "--dry-run"]);
-        if (path is "db reclone" or "db restart" or "db accept-loss" or "db promote-site" or "db demote-site")
+        if (path is "db reclone" or "db restart" or "db accept-loss" or "db promote-site" or "db demote-site"
+            or "db schedule")
         {
             Assert.Equal(ExitCode.Refused, code);
             Assert.Contains("primary", error, StringComparison.Ordinal);
