@@ -8,6 +8,12 @@ public sealed class PairSeedTests
     [Fact]
     public void The_node_that_can_serve_does_and_no_change_is_lost() => Assert.Empty(Problems(0, GateSeeds, 40));
 
+    [Theory]
+    [InlineData(4499)]
+    [InlineData(4881)]
+    public void A_node_continues_if_its_link_fails_while_it_takes_the_state_of_its_peer(int seed) =>
+        Assert.Empty(Problems(seed, 1, 40));
+
     [Fact, Trait("Tier", "full/sim")]
     public void Pairs_are_sound_in_many_seeds() => Assert.Empty(Problems(GateSeeds, 1000, 0));
 

@@ -48,6 +48,11 @@ internal static class AdoptionMachine
             null, false, [], HasMissed: false, step.Now);
         var losesLog = state.Local!.Value.NodeId != baseNode
             && UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null;
+        if (losesLog)
+        {
+            step.Log(LogLevel.WarningLevel, $"This node had continued alone. It now takes the cluster state (CIB) of {state.NameOf(baseNode)}, and its resources are probed again.");
+        }
+
         var next = state with { Phase = adopting, DiscardedLogs = state.DiscardedLogs + (losesLog ? 1 : 0) };
         if (state.Local!.Value.NodeId == baseNode)
         {
@@ -207,9 +212,8 @@ internal static class AdoptionMachine
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         state = state with { DiscardedLogs = state.DiscardedLogs + 1 };
-        if (UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is { } peer)
+        if (UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null)
         {
-            step.Log(LogLevel.WarningLevel, $"Both nodes had continued alone. This node now takes the cluster state (CIB) of {peer}, and its resources are probed again.");
             return CommitMachine.DiscardLog(step, state, adopting.View);
         }
 
@@ -242,6 +246,7 @@ internal static class AdoptionMachine
         var meta = state.Log.Meta with
         {
             LogEpoch = adopting.Epoch,
+            Commit = Math.Min(state.Log.Meta.Commit, keepThrough),
             FenceBasis = LastHostRules.BasisAfter(state, adopting.Promises.Keys, adopting.FenceBasis),
         };
         var log = state.Disk == DiskState.Lost && keepThrough == 0 ? new ReplicaLog() : state.Log;
@@ -286,7 +291,8 @@ internal static class AdoptionMachine
     /// compacted.</summary>
     private static void SendBase(StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
-        var log = state.Log;
+        var log = adopting.Promises.Values.Any(promise => UnfencedPairRules.NeedsSnapshot(state.Log, promise.Log))
+            ? state.Log.Compact() : state.Log;
         var groups = adopting.Promises
             .Where(promise => promise.Value.Log.Hash != adopting.Base.Hash
                 || promise.Value.Log.Index != adopting.Base.Index)

@@ -212,7 +212,8 @@ internal static class FormationMachine
         {
             Must.Hold(state.Log.IssuedIndex == state.Log.LastIndex);
             step.Send(new ClusterMessage.Promise(
-                saved.View, promising.Epoch, promising.Proposer, step.Config.Incarnation, state.Log.Position));
+                saved.View, promising.Epoch, promising.Proposer, step.Config.Incarnation,
+                UnfencedPairRules.PromisedPosition(state.Log)));
         }
 
         return state;

@@ -60,6 +60,16 @@ internal static class UnfencedPairRules
             && VoteChecks.Missing(state, [self], state.Log.Meta.FenceBasis) is [var peer] ? peer : null;
     }
 
+    /// <summary>Returns the position that a promise reports. After an epoch without proof it claims no commit, because
+    /// the base may lack what that epoch committed.</summary>
+    public static LogPosition PromisedPosition(ReplicaLog log) =>
+        AssumedIn(log.Meta.FenceBasis) is null ? log.Position : log.Position with { Commit = 0 };
+
+    /// <summary>True if the peer gets a snapshot of the committed state. That replaces its log in one write, so it can
+    /// continue alone at any moment in which the link fails again.</summary>
+    public static bool NeedsSnapshot(ReplicaLog log, LogPosition peer) =>
+        UnfencedPair.IsOn(log.Cib.Configuration) && peer.Commit == 0 && log.HashAt(peer.Index)?.Hex != peer.Hash;
+
     /// <summary>Returns the number of an epoch that assumes the peer to be off. The two nodes never choose the same
     /// one.</summary>
     public static long AssumedEpoch(ReplicaState state, string self, string peer, long next)
