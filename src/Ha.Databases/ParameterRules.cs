@@ -40,7 +40,7 @@ public sealed record PendingParameter(string Node, string Name, string Wanted, s
 public static class ParameterRules
 {
     /// <summary>Returns the entries that apply to a node with the given configuration. A node that missed a change
-    /// keeps the value of the others, because a port must be the same everywhere.</summary>
+    /// keeps the other nodes' value, because a port must be the same everywhere.</summary>
     public static List<PendingParameter> Of(
         ParameterTiming timing, List<PendingParameter> all, string node, ValueMap<string> wanted) =>
     [

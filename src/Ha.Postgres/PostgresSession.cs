@@ -94,7 +94,7 @@ internal sealed class PostgresSession : IDisposable
         catch (PostgresException e) when (e.SqlState
             is PostgresErrorCodes.InvalidCatalogName or PostgresErrorCodes.ObjectNotInPrerequisiteState)
         {
-            // A server without that database still serves the others. A session that stayed in template1 would make
+            // A server without that database still serves its other ones. A session that stayed in template1 would make
             // CREATE DATABASE fail.
             using var template = await Open(settings, account, purpose, "template1");
             return await Open(settings, account, purpose, await template.QueryText(OtherDatabaseSql, default));

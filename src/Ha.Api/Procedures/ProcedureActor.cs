@@ -14,7 +14,7 @@ namespace Ha.Api.Procedures;
 /// <param name="Observe">Plans for a view at a cluster time. That can be slow, so it runs outside the actor.</param>
 /// <param name="StopDaemons">Begins their clean shutdown, and returns an error or an empty string. Repeating it has no
 /// effect.</param>
-/// <param name="Test">Begins an action unless it has been begun, and returns null while it runs.</param>
+/// <param name="Test">Starts an action once, and returns null while it runs.</param>
 internal sealed record ProcedurePorts(
     OwnHost Host, Func<ReplicaView, long, Task<HealthInput>> Observe, Func<DaemonStop, Task<string>> StopDaemons,
     Func<TestAction, Task<TestOutcome?>> Test);

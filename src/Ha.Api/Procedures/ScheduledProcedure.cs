@@ -130,7 +130,7 @@ internal sealed class ScheduledProcedure(string name, string what) : ProcedureKi
         if (this == Restart)
         {
             return RollingRestartOf(input, procedure) is { } begun && begun.Id == procedure.Id
-                ? $"{Subject(procedure)} has begun as {begun.Key}." : null;
+                ? $"{Subject(procedure)} has started as {begun.Key}." : null;
         }
 
         var isThere = procedure.Value(To) is [_, ..] to
@@ -180,7 +180,7 @@ internal sealed class ScheduledProcedure(string name, string what) : ProcedureKi
         Procedure.AllOf(input.Cib.Configuration)
             .FirstOrDefault(one => one.Kind == DatabaseRestart.Kind.Name && one.Resource == procedure.Resource);
 
-    // The restart has this procedure's ID, by which a later step or a new driver knows that it has begun.
+    // The restart has this procedure's ID, by which a later step or a new driver knows that it has started.
     private static ProcedureDecision RestartOf(HealthInput input, Procedure procedure) => DatabaseRestart.Kind.Start(
         input,
         procedure with

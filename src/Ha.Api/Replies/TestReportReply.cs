@@ -9,7 +9,7 @@ namespace Ha.Api.Replies;
 /// cut-link.</param>
 /// <param name="Node">The node that it acts on, or empty.</param>
 /// <param name="Resource">The service that it is about, or empty.</param>
-/// <param name="Title">What it does, in words.</param>
+/// <param name="Title">What the step does.</param>
 /// <param name="State">The result: passed, failed, skipped or not-run.</param>
 /// <param name="Text">Why it has failed or was skipped.</param>
 /// <param name="Seconds">How long it took until the cluster was healthy again.</param>

@@ -53,7 +53,7 @@ internal sealed class HostFaults(
         if (peers is [] || CommandFiles.InSearchPath("nft") is not { } nft)
         {
             return Task.FromResult(new TestOutcome(
-                Skipped: "It needs the program nft, and cluster addresses that are given as IP addresses."));
+                Skipped: "It needs the nft command, and cluster addresses that are given as IP addresses."));
         }
 
         var rules = string.Concat(peers.GroupBy(address => address.AddressFamily).Select(family =>

@@ -12,7 +12,7 @@ internal sealed class HostTestActions(HostInventory inventory, HostFaults faults
 
     private readonly ConcurrentDictionary<(string Step, string Kind), Task<TestOutcome>> _begun = new();
 
-    /// <summary>Begins an action unless it has been begun. Returns null while it runs.</summary>
+    /// <summary>Starts an action once. Returns null while it runs.</summary>
     public async Task<TestOutcome?> Run(TestAction action)
     {
         foreach (var key in _begun.Keys.Where(key => key.Step != action.StepId))

@@ -72,13 +72,22 @@ internal sealed class TestClients(Func<Cib> cib, IEnumerable<WorkloadKind> workl
     {
         var (check, tally) = (endpoint.Check, new ServiceTally());
         var target = new IPEndPoint(check.Address!, check.Port!.Value);
-        async Task<string?> Send() =>
-            await NetworkProbe.Run(target, check.Http, check.Timeout, default) is { IsGood: false } result
-                ? result.Failure : null;
+        var (began, answers) = (TimeProvider.System.GetTimestamp(), new AnswerPauses());
+        async Task<string?> Send()
+        {
+            if (await NetworkProbe.Run(target, check.Http, check.Timeout, default) is { IsGood: false } result)
+            {
+                return result.Failure;
+            }
 
-        await tally.Measure(Send, s_requestInterval, TimeProvider.System.GetTimestamp(), () => IsWanted(stepId));
+            answers.Add(TimeProvider.System.GetElapsedTime(began));
+            return null;
+        }
+
+        await tally.Measure(Send, s_requestInterval, began, () => IsWanted(stepId));
         var reply = tally.Reply(null);
-        return reply.Good ? new(Outages: [new TestOutage(endpoint.Resource, (long)reply.LongestGapMs)])
+        var outageMs = Math.Max(reply.LongestGapMs, answers.Longest.TotalMilliseconds);
+        return reply.Good ? new(Outages: [new TestOutage(endpoint.Resource, (long)outageMs)])
             : new($"{endpoint.Resource} does not answer at {endpoint.Target}, although the cluster is healthy: {reply.Errors[0].Text}");
     }
 

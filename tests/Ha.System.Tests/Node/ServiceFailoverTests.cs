@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Cli.Commands.Failover;
+using Ha.Node.ClusterTests;
 
 namespace Ha.Tests.Node;
 
@@ -32,6 +33,16 @@ public sealed class ServiceFailoverTests : IDisposable
 
         var reply = tally.Reply(null);
         Assert.Equal((isGood, outages, longestMs), (reply.Good, reply.Outages, (int)reply.LongestGapMs));
+    }
+
+    [Theory]
+    [InlineData(0, 900, 1000, 1400)]
+    [InlineData(2100, 0, 100, 2200, 2200, 2900)]
+    public void Late_answers_are_an_outage_in_the_cluster_test(int longestMs, params int[] answersMs)
+    {
+        var answers = new AnswerPauses();
+        Array.ForEach(answersMs, ms => answers.Add(TimeSpan.FromMilliseconds(ms)));
+        Assert.Equal(longestMs, answers.Longest.TotalMilliseconds);
     }
 
     [Theory]

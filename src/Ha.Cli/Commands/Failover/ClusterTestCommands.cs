@@ -23,7 +23,7 @@ internal static class ClusterTestCommands
         var secret = new Option<string?>("--db-secret") { Description = "The name of the secret with that user's password, as given to 'ha secret set'" };
         var within = Arguments.DurationOption("--within", "Fail if one step, including the boot of a host, takes longer than this (default: 10m)");
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation" };
-        var noWait = new Option<bool>("--no-wait") { Description = "Return as soon as the test has begun" };
+        var noWait = new Option<bool>("--no-wait") { Description = "Return as soon as the test has started" };
         var (dryRun, reason) = (Arguments.DryRun(), Arguments.Reason());
         var command = new Command("cluster", "Prove on the real hosts that services move, restart and fail over, and that every node can be fenced")
         {
