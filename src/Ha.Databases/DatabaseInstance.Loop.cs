@@ -101,6 +101,14 @@ internal sealed partial class DatabaseInstance
         }
 
         _steppedAt = Now;
+        if (role == ServerRole.Stopped && !_facts.IsConfigured)
+        {
+            // The data directory and its server may belong to another resource now.
+            (_foreignSince, _hasForeignNote) = (null, false);
+            await _facts.PublishNote("", cancel);
+            return;
+        }
+
         if (role != ServerRole.Stopped && _failure.Length == 0)
         {
             await Step(cancel);

@@ -25,6 +25,9 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
 
     public string Resource => resource;
 
+    /// <summary>False once the resource has been removed, renamed, or given another agent.</summary>
+    public bool IsConfigured => facts.IsConfigured(resource, type);
+
     /// <summary>The committed sync record; null before the first promotion.</summary>
     public SyncRecord? Record
     {

@@ -47,6 +47,8 @@ internal sealed class SiteFacts(InstanceFacts stored) : IClusterFacts
 
     public bool IsUnmanaged(string resource, string node) => _cluster.IsUnmanaged(resource, node);
 
+    public bool IsConfigured(string resource, string type) => _cluster.IsConfigured(resource, type);
+
     public string AddressOf(string node) => node == Upstream ? Address : _cluster.AddressOf(node);
 
     public ValueList<IPAddress> VirtualAddressesOf(string resource) => _cluster.VirtualAddressesOf(resource);

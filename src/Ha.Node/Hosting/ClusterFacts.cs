@@ -35,6 +35,11 @@ internal sealed class ClusterFacts(INodeGateway node) : IClusterFacts
         MaintenanceRules.IsUnmanaged(node.View.Cib, resource, name);
 
     /// <inheritdoc/>
+    public bool IsConfigured(string resource, string type) =>
+        node.View.Cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            .Any(one => one.Id == resource && one.Agent is { Class: "ha" } agent && agent.Type == type);
+
+    /// <inheritdoc/>
     public ValueList<string> Nodes => Witnesses.OtherNodes(node.View.Cib.Configuration)
         .Where(one => one.Kind == NodeKind.Member).Select(one => one.Name).Order(StringComparer.Ordinal).ToValueList();
 

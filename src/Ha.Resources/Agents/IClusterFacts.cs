@@ -27,6 +27,9 @@ public interface IClusterFacts
     /// <c>is-managed</c>.</summary>
     bool IsUnmanaged(string resource, string node);
 
+    /// <summary>True if the configuration has the resource, with the built-in agent of this type.</summary>
+    bool IsConfigured(string resource, string type);
+
     /// <summary>The sorted names of all configured nodes.</summary>
     ValueList<string> Nodes { get; }
 

@@ -120,6 +120,18 @@ public sealed class MariadbRestoreTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task A_removed_resource_no_longer_reports_a_server()
+    {
+        using var farm = await Start();
+        await farm.Done("n2", "stop");
+        await farm.StartByHand("n2");
+        await farm.Until("the warning", () => Task.FromResult(
+            farm.Cluster.Attribute("n2", "mariadb-note-db")?.Contains("has not started it", StringComparison.Ordinal) == true));
+        farm.Cluster.SetOption("/removed", "db");
+        await farm.Until("its end", () => Task.FromResult(farm.Cluster.Attribute("n2", "mariadb-note-db") is null));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_killed_commit_withdraws_the_guarantee_until_a_replica_has_it()
     {
         using var farm = await Start(whenAlone: "wait");

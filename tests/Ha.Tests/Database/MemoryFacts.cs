@@ -87,6 +87,8 @@ internal sealed class MemoryCluster(params string[] nodes)
         public bool IsUnmanaged(string resource, string node) =>
             cluster.Option("/maintenance") == "true" || cluster.Option($"{node}/maintenance") == "true";
 
+        public bool IsConfigured(string resource, string type) => cluster.Option("/removed") != resource;
+
         public ValueList<string> Nodes => nodesOf().ToValueList();
 
         // One machine is all hosts: each has a loopback address of its own.
