@@ -85,6 +85,43 @@ public sealed class ClusterTestTests
     }
 
     [Theory]
+    [InlineData(3)]
+    [InlineData(60)]
+    public void A_node_of_a_pair_that_resets_itself_does_not_repeat_that(int bootSeconds)
+    {
+        using var scene = Started(2);
+        scene.Cluster.BootTime = (TimeSpan.FromSeconds(bootSeconds), TimeSpan.FromSeconds(bootSeconds));
+        scene.Cluster.DeviceFaults = call => new FencingFaults { Controls = call.Target == "n1" ? "n2" : "n1" };
+        Assert.Equal(TestRun.Failed, RunToEnd(scene, new TestOptions(Only: "mail")).Verdict);
+        scene.Until(() => scene.Where("web").Length > 0 && scene.Where("mail").Length > 0);
+        Assert.Equal(2, scene.Cluster.Hosts.Max(host => host.Truth.Boots));
+    }
+
+    [Fact]
+    public void A_failed_fencing_disproves_the_failovers_and_outlasts_a_test_without_outages()
+    {
+        using var scene = Started(3);
+        RunToEnd(scene, new TestOptions(Only: "mail"));
+        Assert.NotEmpty(FailoverProof.AllOf(scene.Cib.Configuration));
+        scene.Cluster.DeviceFaults = _ => new FencingFaults { OnlyPretends = true };
+        RunToEnd(scene, new TestOptions(Only: "mail"));
+        Assert.Empty(FailoverProof.AllOf(scene.Cib.Configuration));
+        var decision = Decide(scene, new(ProcedureRequest.Start, Key, Test: new(NoOutages: true)));
+        Assert.Contains("was not reset", decision.Text, StringComparison.Ordinal);
+        Assert.Null(decision.Procedure);
+    }
+
+    [Fact]
+    public void The_plan_names_the_long_outage_of_a_service_that_cannot_move()
+    {
+        using var scene = Started(
+            2, "fencing.power.agent = fence_lab\nconstraints.location.pin { rsc = web, node = n1, score = -INFINITY }");
+        var plan = Decide(scene, new(ProcedureRequest.Start, Key, DryRun: true)).Text;
+        Assert.Matches(@"Drain n2, .* the whole reboot for web, [^$]*Not tested: the move and the failover of web", plan);
+        Assert.DoesNotContain("node of web", plan, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(TestStep.Move, TestState.Recover)]
     [InlineData(TestStep.Kill, TestState.Verify)]
     [InlineData(TestStep.Fence, TestState.Drain)]
@@ -105,6 +142,7 @@ public sealed class ClusterTestTests
             scene.Cluster.Propose(seen.Self, "cancel", cancel);
         });
         Assert.Equal((TestRun.Canceled, null), (run.Verdict, run.NotRestored));
+        Assert.NotEqual(TestStep.Planned, run.Steps.First(step => step.Kind == kind).State);
         scene.Stays(() => Status(scene).State == "HEALTHY", seconds: 30);
     }
 

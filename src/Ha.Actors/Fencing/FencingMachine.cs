@@ -71,12 +71,14 @@ public static class FencingMachine
     /// <param name="action">The action: reboot, off or on.</param>
     /// <param name="forbidden">The devices that this node may not use. Levels that contain one are skipped.</param>
     /// <param name="offBy">The devices that report the target as powered off, joined with "+".</param>
+    /// <param name="isRunning">True if the target is known to run, as in a test.</param>
     public static FencingProgress Plan(
         Configuration configuration, string target, string action, ValueList<string> forbidden = default,
-        string offBy = "")
+        string offBy = "", bool isRunning = false)
     {
         var steps = new List<FencingStep>();
-        var attempts = WrongDeviceRules.AttemptsFor(configuration, target)
+        var all = WrongDeviceRules.AttemptsFor(configuration, target);
+        var attempts = (isRunning ? WrongDeviceRules.ForRunningGuest(all) : all)
             .Where(one => action != "on" || one.MustBeOn.IsEmpty)
             .OrderBy(one => !one.Devices.Any(device => offBy.Split('+').Contains(device.Id)));
         foreach (var (attempt, (devices, mustBeOn)) in attempts.Index())

@@ -10,7 +10,7 @@ namespace Ha.Api.Replies;
 /// <param name="Node">The node that it acts on, or empty.</param>
 /// <param name="Resource">The service that it is about, or empty.</param>
 /// <param name="Title">What the step does.</param>
-/// <param name="State">The result: passed, failed, skipped or not-run.</param>
+/// <param name="State">The result: passed, failed, skipped, canceled, running or not-run.</param>
 /// <param name="Text">Why it has failed or was skipped.</param>
 /// <param name="Seconds">How long it took until the cluster was healthy again.</param>
 /// <param name="Outages">What clients saw of each service; omitted if nothing was measured.</param>
@@ -40,7 +40,7 @@ internal sealed record TestReportReply(
     public static TestReportReply? Of(Cib cib, bool hasOutages)
     {
         var run = Procedure.Working(cib.Configuration).Where(one => one.Kind == ProcedureNames.ClusterTest)
-                .Select(one => new TestState(one).Run).FirstOrDefault(one => one.HasOutages == hasOutages)
+                .Select(one => new TestState(one).Progress).FirstOrDefault(one => one.HasOutages == hasOutages)
             ?? TestRun.Parse(cib.Configuration.Property(hasOutages ? TestRun.Option : TestRun.OptionWithoutOutages));
         string DateOf(long at) => ReplyTime.Of(ClockCorrection.DateOf(cib, at));
         return run is null ? null : new(

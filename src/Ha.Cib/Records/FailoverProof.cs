@@ -33,6 +33,13 @@ public sealed record FailoverProof(string Service, long At, SortedDictionary<str
         return new(Option, JsonSerializer.Serialize([.. proofs], TestRunJson.Default.Proofs), "");
     }
 
+    /// <summary>Returns the change that drops the proofs of some services.</summary>
+    public static CibChange.SetProperty Remove(Configuration configuration, IEnumerable<string> services)
+    {
+        var kept = (Parse(configuration.Property(Option)) ?? []).ExceptBy(services, one => one.Service).ToList();
+        return new(Option, kept is [] ? null : JsonSerializer.Serialize(kept, TestRunJson.Default.Proofs), "");
+    }
+
     /// <summary>Returns the keys of the <see cref="Digests"/> that differ now.</summary>
     public List<string> ChangesIn(Cib cib, ServiceSet set) =>
         [.. DigestsOf(cib, set).Where(now => Digests.GetValueOrDefault(now.Key) != now.Value).Select(now => now.Key)];

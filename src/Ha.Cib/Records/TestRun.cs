@@ -45,6 +45,9 @@ public sealed record TestStep(
     /// <summary>The states.</summary>
     public const string Planned = "not-run", Passed = "passed", Failed = "failed", Skipped = "skipped";
 
+    /// <summary>The state of a step that was interrupted.</summary>
+    public const string Canceled = "canceled";
+
     /// <summary>True if the step ends with the reset of a host.</summary>
     [JsonIgnore]
     public bool ResetsHost => Kind is Fence or Failover or HangDaemon or CutLink;

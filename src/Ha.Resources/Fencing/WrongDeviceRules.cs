@@ -73,4 +73,13 @@ public static class WrongDeviceRules
 
         return [.. attempts, .. last];
     }
+
+    /// <summary>Returns the attempts for a node that is known to run. A hypervisor that reports it as off has lost it
+    /// to a migration, and a reboot there would start a second copy on the same disks.</summary>
+    public static ValueList<FencingAttempt> ForRunningGuest(ValueList<FencingAttempt> attempts) =>
+    [
+        .. attempts.DistinctBy(one => one.Devices).Select(one =>
+            one.Devices.Where(IsHypervisor).ToList() is [var only]
+                ? one with { MustBeOn = [.. one.MustBeOn.Append(only).Distinct()] } : one),
+    ];
 }

@@ -39,7 +39,8 @@ internal sealed class SimulatedFencing(
             return new FenceResult(true, "", "", s_statusTime);
         }
 
-        var isCut = request.Action is "off" or "reboot";
+        // The checkers judge the fencer, which does not know that a wrong plug is its own.
+        var isCut = request.Action is "off" or "reboot" && now.Controls != host;
         if (isCut)
         {
             power.FencingBegins(host, request);

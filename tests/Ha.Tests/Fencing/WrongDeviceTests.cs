@@ -46,6 +46,13 @@ public sealed class WrongDeviceTests
         Assert.Equal(("a status, a reboot, a reboot, power reboot", "power"), outcome);
     }
 
+    [Theory]
+    [InlineData("[[a]]", "a status")]
+    [InlineData("[[a], [b]]", "a status, b status")]
+    public void A_test_never_starts_a_guest_that_has_just_migrated(string levels, string calls) => Assert.Equal(
+        (calls, ""),
+        Fence(WorldWith(Hypervisors + Levels + levels, ""), _ => new(true, FenceResult.Off, "", default), true));
+
     [Fact]
     public void The_query_is_short_and_leaves_nothing_to_switch_on()
     {
@@ -107,10 +114,12 @@ public sealed class WrongDeviceTests
         return world;
     }
 
-    private static (string Calls, string By) Fence(HealthWorld world, Func<FencingStep, FenceResult> answer)
+    private static (string Calls, string By) Fence(
+        HealthWorld world, Func<FencingStep, FenceResult> answer, bool isRunning = false)
     {
         var calls = new List<string>();
-        var next = FencingMachine.Begin(FencingMachine.Plan(world.Cib.Configuration, "n2", "reboot"));
+        var next = FencingMachine.Begin(
+            FencingMachine.Plan(world.Cib.Configuration, "n2", "reboot", isRunning: isRunning));
         while (next is FencingNext.Do(var step, var progress))
         {
             calls.Add($"{step.Device.Id} {step.Action}");

@@ -105,11 +105,18 @@ internal static class RequestedFencing
             return;
         }
 
+        if (TestFencing.WhyNotRepeated(step.Cib, request, step.Self) is { } why)
+        {
+            step.ProposeOnce(request.Id, TestFencing.Withdrawal(request, why, step.ClusterTime));
+            return;
+        }
+
         step.Warn($"Fencing {target} ({request.Action}): {request.Reason}");
         var forbidden = FencingFacts.ForbiddenDevices(step.Cib, step.Self, step.ClusterTime)
             .AddRange(TestFencing.OtherDevices(step.Cib.Configuration, request));
         var plan = FencingMachine.Plan(
-            step.Cib.Configuration, target, request.Action, forbidden, step.View.SilenceOf(target).ReportedOffBy);
+            step.Cib.Configuration, target, request.Action, forbidden, step.View.SilenceOf(target).ReportedOffBy,
+            isRunning: TestFencing.Includes(request));
         FencingJobs.Start(step, new FencingJob(request.Id, request, IsForEpoch: false, plan), TimeSpan.Zero);
     }
 

@@ -42,6 +42,13 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
             return Refuse($"{other.Key} is running. Wait for it with 'ha procedures wait {other.Key}'.");
         }
 
+        // This run would replace the record, and with it the warning.
+        if (options.NoOutages && Procedure.AllOf(input.Cib.Configuration).FirstOrDefault(one =>
+            one.Key == wanted.Key && one.State == ProcedureStates.Failed && new TestState(one).Run.HasOutages) is { } failed)
+        {
+            return Refuse($"{failed.Error} A test without outages cannot show that this is corrected. Run the full test again, or clear the failure with 'ha procedures cancel {failed.Key}'.");
+        }
+
         var services = TestPlan.ServicesOf(input, options.Only);
         if (options.Only is { } only && services is [])
         {
@@ -50,7 +57,7 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
 
         if (!options.NoOutages && TestChecks.WhyUnhealthy(input, wanted) is { } problem)
         {
-            return Refuse($"The test starts only while the cluster is HEALTHY and idle. {problem} Run 'ha status' for details.");
+            return Refuse($"The test starts only while the cluster is HEALTHY and idle. {problem.TrimEnd('.')}. Run 'ha status' for details.");
         }
 
         var run = TestPlan.Of(input, wanted, options, services);
@@ -64,7 +71,7 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
                 .With(TestState.Services, services),
             (record, id) => record.With(TestState.Home + id, run.HasOutages ? TestPlan.HolderOf(input, id) : ""));
         var resets = run.Steps.Count(step => step.ResetsHost);
-        return new(procedure, TestText.PlanOf(run, input.View.DetectionTime).TrimEnd())
+        return new(procedure, TestText.PlanOf(run, input).TrimEnd())
         {
             NeedsYes = run.HasOutages,
             Warning = !run.HasOutages ? ""

@@ -45,6 +45,11 @@ internal static class TestPlan
         return nodes is [var only] ? only : "";
     }
 
+    /// <summary>Returns the services that stop when a node is drained, because no other node can run them.</summary>
+    public static List<string> BoundTo(HealthInput input, string node) =>
+        ServicesOf(input, null).FindAll(id => input.Targets[id] is { Nodes: [], Holders: var holders }
+            && (HolderOf(input, id) == node || holders.SequenceEqual([node])));
+
     public static TestRun Of(HealthInput input, Procedure wanted, TestOptions options, List<string> services)
     {
         var nodes = input.Plan.Nodes.Select(node => node.Name).Where(name => IsTestable(input.Cib, name)).ToList();
@@ -52,12 +57,15 @@ internal static class TestPlan
         List<string> notTested = [];
         if (!options.NoOutages)
         {
+            bool CanMove(string id) => input.Targets[id].Nodes.Count > 0;
             var placed = services.FindAll(id => HolderOf(input, id).Length > 0);
-            steps.AddRange(placed.SelectMany(id => StepsOfService(input, id)));
+            steps.AddRange(placed.SelectMany(id => StepsOfService(input, id, notTested)));
             steps.AddRange(nodes.Select(node => new TestStep(TestStep.RestartDaemon, node)));
             var fencings = nodes.SelectMany(node => Fencings(input.Cib, node, notTested)).ToList();
             steps.AddRange(fencings);
-            steps.AddRange(fencings.Count == 0 ? [] : Failovers(placed, options));
+            steps.AddRange(fencings.Count == 0 ? [] : Failovers(placed.FindAll(CanMove), options));
+            notTested.AddRange(placed.Where(id => !CanMove(id))
+                .Select(id => $"the move and the failover of {id}, because no other node can run it."));
             notTested.AddRange(services.Select(id => WhyNotMeasured(input.Cib, id, options)).OfType<string>());
         }
 
@@ -68,10 +76,21 @@ internal static class TestPlan
     private static bool IsTestable(Cib cib, string node) =>
         TestState.DaemonOf(cib, node).Length > 0 && !Witnesses.Contains(cib.Configuration, node);
 
-    private static List<TestStep> StepsOfService(HealthInput input, string id)
+    private static List<TestStep> StepsOfService(HealthInput input, string id, List<string> notTested)
     {
         var (home, kill) = (HolderOf(input, id), new TestStep(TestStep.Kill, Resource: id));
-        var others = input.Targets[id].Nodes.FindAll(node => node != home);
+        List<string> others = [];
+        foreach (var node in input.Targets[id].Nodes.Where(node => node != home))
+        {
+            if (FeasibilityView.WhyUnachievable(input.Cib, TestSteps.MoveOf(id, node, input.Now), input.Now) is { } why)
+            {
+                notTested.Add($"the move of {id} to {node}. {why}.");
+                continue;
+            }
+
+            others.Add(node);
+        }
+
         return others is [] ? [kill]
             : [.. others.Append(home).Select(node => new TestStep(TestStep.Move, node, id)), kill];
     }
@@ -98,16 +117,19 @@ internal static class TestPlan
         }
 
         List<TestStep> steps = [];
-        foreach (var level in FencingDevices.Attempts(cib.Configuration, node))
+        var usable = FencingDevices.Attempts(cib.Configuration, node);
+        foreach (var level in FencingDevices.ConfiguredAttempts(cib.Configuration, node))
         {
             var devices = string.Join('+', level.Select(device => device.Id));
-            if (level.Any(Reboots))
+            if (usable.Contains(level) && level.Any(Reboots))
             {
                 steps.Add(new TestStep(TestStep.Fence, node, Devices: devices));
                 continue;
             }
 
-            notTested.Add($"the fencing of {node} with {devices}, because that does not reboot a running host.");
+            var why = usable.Contains(level) ? "that does not reboot a running host"
+                : $"that reports {node} as off, as for a guest on another hypervisor";
+            notTested.Add($"the fencing of {node} with {devices}, because {why}.");
         }
 
         return steps;

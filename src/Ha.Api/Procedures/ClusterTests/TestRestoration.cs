@@ -1,3 +1,4 @@
+using Ha.Actors.Fencing;
 using Ha.Api.Views;
 using Ha.Health;
 using Ha.InformationBase.Model;
@@ -15,7 +16,9 @@ internal static class TestRestoration
         var procedure = state.Procedure;
         if (procedure.Phase != Restore)
         {
-            return new(procedure with { Phase = Restore }, [.. Undo(state)]);
+            var stopped = state.Step.State == TestStep.Planned && procedure.Phase != Prepare
+                ? state.With(state.Step with { State = TestStep.Canceled }) : procedure;
+            return new(stopped with { Phase = Restore }, [.. Undo(input, state)]);
         }
 
         var displaced = procedure.Words(Services)
@@ -41,8 +44,14 @@ internal static class TestRestoration
             FeasibilityView.WhyUnachievable(input.Cib, move, input.Now) is null ? [move] : []);
     }
 
-    private static IEnumerable<CibChange> Undo(TestState state)
+    private static IEnumerable<CibChange> Undo(HealthInput input, TestState state)
     {
+        foreach (var request in input.Cib.Status.Fencing
+            .Where(one => one.State == FencingState.Pending && TestFencing.Includes(one)))
+        {
+            yield return TestFencing.Withdrawal(request, "withdrawn, because the cluster test has stopped", input.Now);
+        }
+
         if (state.Procedure.Value(Drained) is [_, ..] node)
         {
             yield return TestSteps.Standby(node, isOn: false);
@@ -86,11 +95,25 @@ internal static class TestRestoration
         {
             Verdict = verdict, EndedAt = input.Now, NotRestored = displaced is [] ? null : displaced,
         };
-        var proved = verdict == TestRun.Passed
-            ? procedure.Words(FailedOver).SelectMany(id => TestPlan.WithFollowers(input.Cib, id)).ToList() : [];
         return new(
-            state.With(run) with { State = final, Phase = Ended },
-            proved is [] ? [run.Store()]
-                : [run.Store(), FailoverProof.Store(input.Cib, proved.Select(set => set.Tops[0].Id), input.Now)]);
+            state.With(run) with { State = final, Phase = Ended }, [run.Store(), .. Proofs(input, state, verdict)]);
+    }
+
+    // Every failover depends on fencing, so a failed fencing step disproves them all.
+    private static IEnumerable<CibChange> Proofs(HealthInput input, TestState state, string verdict)
+    {
+        IEnumerable<string> WithFollowers(IEnumerable<string> services) =>
+            services.SelectMany(id => TestPlan.WithFollowers(input.Cib, id)).Select(set => set.Tops[0].Id);
+        var (configuration, failedOver) = (input.Cib.Configuration, state.Procedure.Words(FailedOver));
+        return (verdict, state.Step) switch
+        {
+            (TestRun.Passed, _) when failedOver.Length > 0 =>
+                [FailoverProof.Store(input.Cib, WithFollowers(failedOver), input.Now)],
+            (TestRun.Failed, { ResetsHost: true }) =>
+                [FailoverProof.Remove(configuration, FailoverProof.AllOf(configuration).Keys)],
+            (TestRun.Failed, { Kind: TestStep.Move } move) =>
+                [FailoverProof.Remove(configuration, WithFollowers([move.Resource]))],
+            _ => [],
+        };
     }
 }

@@ -32,6 +32,10 @@ internal sealed class TestState(Procedure procedure)
 
     public TestRun Run { get; } = TestRun.Parse(procedure.Value(RunValue)) ?? new("", 0, 0, false, [], [], []);
 
+    /// <summary>The run, with the step that is under way marked as running.</summary>
+    public TestRun Progress => Step.State == TestStep.Planned && procedure.Phase is not (Prepare or Restore)
+        ? new TestState(With(Step with { State = TestRun.Running })).Run : Run;
+
     public int Index => (int)Number(IndexValue);
 
     /// <summary>The current step, or the last one after all have ended.</summary>

@@ -159,7 +159,8 @@ internal static class TestSteps
             TestStep.Fence or TestStep.Failover => AwaitFencing(input, state),
             TestStep.RestartDaemon => DaemonOf(cib, step.Node).Length > 0 && !state.HasSameDaemon(cib, step.Node)
                 ? Enter(state, Recover) : null,
-            _ => state.Nodes.Any(node => state.HasRebooted(cib, node)) ? Enter(state, Recover) : null,
+            _ => state.Nodes.FirstOrDefault(node => state.HasRebooted(cib, node)) is { } reset
+                ? new(state.With(step with { Text = $"{reset} was reset." }) with { Phase = Recover }) : null,
         };
     }
 

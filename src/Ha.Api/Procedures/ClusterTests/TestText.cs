@@ -1,3 +1,4 @@
+using Ha.Health;
 using Ha.InformationBase.Records;
 
 namespace Ha.Api.Procedures.ClusterTests;
@@ -24,20 +25,22 @@ internal static class TestText
     }
 
     /// <summary>Returns the numbered steps, each with the outage to expect.</summary>
-    public static string PlanOf(TestRun run, TimeSpan lostAfter) =>
-        string.Concat(run.Steps.Select((step, index) => $"{index + 1,3}. {Sentence(Of(step))} {OutageOf(step, lostAfter)}".TrimEnd() + "\n"))
+    public static string PlanOf(TestRun run, HealthInput input) =>
+        string.Concat(run.Steps.Select((step, index) => $"{index + 1,3}. {Sentence(Of(step))} {OutageOf(step, input)}".TrimEnd() + "\n"))
         + string.Concat(run.NotTested.Select(text => $"Not tested: {text}\n"));
 
     public static string Sentence(string text) => $"{char.ToUpperInvariant(text[0])}{text[1..]}.";
 
-    private static string OutageOf(TestStep step, TimeSpan lostAfter) => step.Kind switch
+    private static string OutageOf(TestStep step, HealthInput input) => step.Kind switch
     {
         TestStep.Move => "Outage: its stop and start.",
         TestStep.Kill => "Outage: until its monitor fails, and its restart.",
+        TestStep.Fence when TestPlan.BoundTo(input, step.Node) is [_, ..] bound =>
+            $"Outage: the whole reboot for {string.Join(", ", bound)}, which no other node can run, and the move of other services.",
         TestStep.Fence => "Outage: the move of its services.",
         TestStep.Failover => "Outage: the fencing, and the start on another node.",
         TestStep.HangDaemon => "Outage: as for a failover, once the hang is noticed.",
-        TestStep.CutLink => $"Outage: {lostAfter.TotalSeconds:0.#} s more than for a failover.",
+        TestStep.CutLink => $"Outage: {input.View.DetectionTime.TotalSeconds:0.#} s more than for a failover.",
         _ => "",
     };
 }
