@@ -60,6 +60,7 @@ public sealed class ClusterTestTests
         };
         Assert.Equal(TestRun.Passed, RunToEnd(scene, new TestOptions(Only: "web")).Verdict);
         Assert.Equal(["bmc n1", "pdu n1", "bmc n2", "pdu n2"], reboots.SkipLast(1));
+        Assert.NotEqual(scene.Where("web"), scene.Where("mail"));
     }
 
     [Theory]
@@ -109,6 +110,20 @@ public sealed class ClusterTestTests
         var decision = Decide(scene, new(ProcedureRequest.Start, Key, Test: new(NoOutages: true)));
         Assert.Contains("was not reset", decision.Text, StringComparison.Ordinal);
         Assert.Null(decision.Procedure);
+    }
+
+    [Theory]
+    [InlineData(true, "n1 was drained during the test")]
+    [InlineData(false, "web was stopped during the test")]
+    public void A_colleagues_change_is_named_and_ends_the_test_at_once(bool isDrain, string expected)
+    {
+        using var scene = Started(3);
+        var start = Decide(scene, new(ProcedureRequest.Start, Key, Yes: true)).Procedure!;
+        scene.Commit(start.Store(scene.Cib.Configuration));
+        scene.Until(() => new TestState(Find(scene)!).Step.Kind == TestStep.Move);
+        scene.Commit(isDrain ? TestSteps.Standby("n1", true) : new CibChange.SetMeta("web", "target-role", "Stopped", ""));
+        scene.Until(() => Find(scene) is { State: ProcedureStates.Failed }, seconds: 30);
+        Assert.Contains(expected, Find(scene)!.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -135,7 +135,7 @@ internal sealed class TestClients(Func<Cib> cib, IEnumerable<WorkloadKind> workl
         catch (Exception e) when (e is DbException or OperationCanceledException or IOException or ArgumentException)
         {
             var cause = (e.InnerException ?? e) is var inner and not OperationCanceledException
-                ? SafeText.Of(inner.Message) : "no primary responded in time";
+                ? SafeText.Of(inner.Message.Split('\n')[0]) : "no primary responded in time";
             return new($"The user {plan.User} cannot write to {database.Id} at {plan.Host}: {cause}");
         }
     }

@@ -28,6 +28,3 @@ init_with() {
   ha init service --unit nginx --http / --address 10.88.0.50 --fence "$@"
   ha apply --yes --wait=120s
 }
-
-# The report says that the test has passed with the given agent.
-passed_with() { ha test report | tee /dev/stderr | grep -zq "PASSED.*$1"; }

@@ -66,7 +66,8 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
             return Refuse($"The test would have {run.Steps.Count} steps, but the limit is {MaxSteps}. Test one service at a time, with --only.");
         }
 
-        var procedure = services.Aggregate(
+        // A drain also moves the services that are not under test.
+        var procedure = TestPlan.ServicesOf(input, null).Aggregate(
             TestState.Of(wanted with { Phase = TestState.Prepare, Values = null }, run, options)
                 .With(TestState.Services, services),
             (record, id) => record.With(TestState.Home + id, run.HasOutages ? TestPlan.HolderOf(input, id) : ""));
@@ -94,7 +95,7 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
         ProcedureStep Do(string kind, string[] services, Func<TestOutcome, ProcedureStep> then) => new(null)
         {
             Test = (new TestAction(state.StepId, kind, services, state.Login), outcome =>
-                outcome.Error.Length > 0 ? state.Fail(outcome.Error)
+                outcome.Error.Length > 0 ? state.Fail(TestChecks.Interference(input, state) ?? outcome.Error)
                 : outcome.Skipped.Length > 0 ? state.End(step with { State = TestStep.Skipped, Text = outcome.Skipped })
                 : then(outcome)),
         };

@@ -38,8 +38,27 @@ internal static class TestChecks
 
     /// <summary>Returns something that the step should not have caused, or null.</summary>
     public static string? Surprise(HealthInput input, TestState state) =>
-        WrongReboot(input.Cib, state) ?? StartAtBoot(input.Cib, state) ?? ServiceFailure(input, state)
-        ?? (input.Cib.Revision == state.Run.Revision ? null : "The configuration was changed during the test.");
+        WrongReboot(input.Cib, state) ?? StartAtBoot(input.Cib, state) ?? Interference(input, state)
+        ?? ServiceFailure(input, state);
+
+    /// <summary>Returns what an administrator has changed since the test began, or null.</summary>
+    public static string? Interference(HealthInput input, TestState state)
+    {
+        if (input.Cib.Revision != state.Run.Revision)
+        {
+            return "The configuration was changed during the test.";
+        }
+
+        var own = state.Step.Kind == TestStep.Fence ? state.Step.Node : "";
+        if (state.Run.HasOutages && input.Cib.Configuration.Nodes.FirstOrDefault(node =>
+            node.Name != own && BooleanText.IsTrue(node.Attributes.EffectiveValue("standby"))) is { } drained)
+        {
+            return $"{drained.Name} was drained during the test. Run 'ha events' to see by whom.";
+        }
+
+        return state.Procedure.Words(TestState.Services).FirstOrDefault(id => !input.Targets.ContainsKey(id)) is { } stopped
+            ? $"{stopped} was stopped during the test. Run 'ha events' to see by whom." : null;
+    }
 
     /// <summary>Returns what the step has been waiting for in vain.</summary>
     public static string WhyOverdue(HealthInput input, TestState state)

@@ -21,7 +21,7 @@ internal static class TestRestoration
             return new(stopped with { Phase = Restore }, [.. Undo(input, state)]);
         }
 
-        var displaced = procedure.Words(Services)
+        var displaced = TestPlan.ServicesOf(input, null)
             .Where(id => procedure.Value(Home + id) is [_, ..] home && TestPlan.HolderOf(input, id) != home).ToList();
         if (input.Now - procedure.ChangedAt > procedure.TimeoutSeconds)
         {
@@ -78,7 +78,8 @@ internal static class TestRestoration
             return true;
         }
 
-        return procedure.Error.Length == 0 ? TestChecks.WhyUnhealthy(input, procedure) is not null
+        return procedure.Error.Length == 0 && TestChecks.Interference(input, state) is null
+            ? TestChecks.WhyUnhealthy(input, procedure) is not null
             : procedure.Code != ExitCode.TimedOut && state.Nodes.Any(node => DaemonOf(cib, node).Length == 0);
     }
 

@@ -74,6 +74,11 @@ internal static class TestSteps
             return new(state.Begin(step, input.Cib, input.Now) with { Phase = Act });
         }
 
+        if (TestChecks.Interference(input, state) is { } change)
+        {
+            return state.Fail(change);
+        }
+
         if ((TestChecks.WhyUnhealthy(input, state.Procedure) ?? TestChecks.WhyStuck(input, state)) is { } problem)
         {
             return state.Fail(problem) with { AfterSeconds = PatienceSeconds };
