@@ -9,6 +9,8 @@ namespace Ha.Policy;
 /// back.</remarks>
 public static class AgentHandover
 {
+    private const string ScorePrefix = "master-";
+
     // The parameter that identifies the server, with the old agent's names for it in their order of precedence.
     // Source of the defaults: the agents' metadata.
     private static readonly Successor[] s_successors =
@@ -49,7 +51,7 @@ public static class AgentHandover
     {
         foreach (var (node, history) in Pending(cib))
         {
-            var name = $"master-{InstanceId.ResourceOf(history.ResourceId)}";
+            var name = ScorePrefix + InstanceId.ResourceOf(history.ResourceId);
             if (cib.Configuration.Nodes.FirstOrDefault(one => one.Name == node)?.Attributes.EffectiveValue(name)
                 is { } score)
             {
@@ -60,6 +62,14 @@ public static class AgentHandover
             yield return new CibChange.ForgetHistory(node, history.ResourceId, null);
         }
     }
+
+    /// <summary>True if the attribute is the promotion score of a built-in database agent. A monitor of pgsqlms
+    /// that outlasts the handover must not make it permanent again.</summary>
+    public static bool IsSuccessorsScore(Cib cib, string attribute) =>
+        attribute.StartsWith(ScorePrefix, StringComparison.Ordinal)
+        && cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
+            .Where(one => one.Id == attribute[ScorePrefix.Length..]).Select(cib.Configuration.WithTemplate)
+            .Any(one => s_successors.Any(successor => one.Agent == new AgentName("ha", null, successor.NewType)));
 
     /// <summary>Returns the CIB with the old definitions of the <see cref="Pending"/> servers, so that a preview shows
     /// no restart. The coordinator never executes such a plan.</summary>

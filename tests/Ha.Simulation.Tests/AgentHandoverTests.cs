@@ -1,3 +1,4 @@
+using Ha.Api.CrmTools;
 using Ha.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
@@ -41,6 +42,12 @@ public sealed class AgentHandoverTests
         Assert.Equal(restarts, calls.Changes > 0);
         Assert.Equal(restarts ? 0 : 3, calls.Handovers);
         Assert.Equal(restarts, scene.Cib.Configuration.Nodes.Any(node => node.Attributes.FindFirst("master-db") is not null));
+
+        // A monitor of the old agent may still be running.
+        var (known, decide) = AgentTools.Find("crm_attribute");
+        Assert.True(ToolOptions.TryParse(["-N", "n3", "-l", "forever", "-n", "master-db", "-v", "990"], known, out var late, out _));
+        Assert.IsType<ToolOutcome.Print>(decide(late, new ToolContext(scene.Cib, "n2", true, "db:0")));
+        Assert.IsType<ToolOutcome.Change>(decide(late, new ToolContext(scene.Cib, "n2", true, null)));
     }
 
     private static string FileOf(string agent, string parameters) => $$"""

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
+using Ha.Policy;
 using static Ha.Api.CrmTools.OptionValue;
 
 namespace Ha.Api.CrmTools;
@@ -329,6 +330,7 @@ internal static class AttributeTools
     // log, because agents set the same value on every monitor.
     private static ToolOutcome Write(ToolContext context, string node, string name, string? value, bool isPermanent) =>
         CurrentValue(context.Cib, node, name, isPermanent) == value
+        || (isPermanent && context.Resource is not null && AgentHandover.IsSuccessorsScore(context.Cib, name))
             ? new ToolOutcome.Print("")
             : !isPermanent && context.Cib.Status.Find(node) is { } state
                 && DampenedValues.Delayed(state, name) is not null
