@@ -93,7 +93,7 @@ public sealed class PostgresRollbackTests
     {
         using var farm = await Start();
         await farm.Done("n2", "stop");
-        farm.Set("n2", "listen_addresses = ''");
+        farm.Set("n2", "listen_addresses = '127.0.77.102'");
         await farm.Done("n2", "start");
         farm.Cluster.SetOption("/vip", "192.0.2.100");
         await farm.Reports("n1", "cannot connect to its server");
