@@ -1,5 +1,5 @@
-using Ha.Api.CrmTools;
 using Ha.Api;
+using Ha.Api.CrmTools;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Policy;

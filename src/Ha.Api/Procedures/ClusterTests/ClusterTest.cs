@@ -43,10 +43,10 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
         }
 
         // This run would replace the record, and with it the warning.
-        if (options.NoOutages && Procedure.AllOf(input.Cib.Configuration).FirstOrDefault(one =>
-            one.Key == wanted.Key && one.State == ProcedureStates.Failed && new TestState(one).Run.HasOutages) is { } failed)
+        var last = Procedure.AllOf(input.Cib.Configuration).FirstOrDefault(one => one.Key == wanted.Key);
+        if (options.NoOutages && last is { State: ProcedureStates.Failed } && new TestState(last).Run.HasOutages)
         {
-            return Refuse($"{failed.Error} A test without outages cannot show that this is corrected. Run the full test again, or clear the failure with 'ha procedures cancel {failed.Key}'.");
+            return Refuse($"{last.Error} A test without outages cannot show that this is corrected. Run the full test again, or clear the failure with 'ha procedures cancel {last.Key}'.");
         }
 
         var services = TestPlan.ServicesOf(input, options.Only);

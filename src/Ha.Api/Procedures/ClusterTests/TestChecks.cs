@@ -56,8 +56,8 @@ internal static class TestChecks
             return $"{drained.Name} was drained during the test. Run 'ha events' to see by whom.";
         }
 
-        return state.Procedure.Words(TestState.Services).FirstOrDefault(id => !input.Targets.ContainsKey(id)) is { } stopped
-            ? $"{stopped} was stopped during the test. Run 'ha events' to see by whom." : null;
+        var stopped = state.Procedure.Words(TestState.Services).FirstOrDefault(id => !input.Targets.ContainsKey(id));
+        return stopped is null ? null : $"{stopped} was stopped during the test. Run 'ha events' to see by whom.";
     }
 
     /// <summary>Returns what the step has been waiting for in vain.</summary>
