@@ -22,6 +22,9 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "release/guests")]
     public void A_container_fails_over_and_a_virtual_machine_migrates() => ManualTests.Play("guests");
 
+    [Fact, Requires(Need.Lab, Need.LibvirtHosts), Trait("Tier", "release/guests")]
+    public void Guests_of_libvirt_are_fenced_by_both_agents_and_by_their_watchdog() => ManualTests.Play("libvirt");
+
     [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/drbd")]
     public void An_NFS_client_on_DRBD_keeps_writing_through_every_fault() => ManualTests.Play("drbd");
 

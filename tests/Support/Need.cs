@@ -50,6 +50,7 @@ internal enum Need
     Debian13Hosts,
     ManualHosts,
     GuestHosts,
+    LibvirtHosts,
     ProductionHosts,
 
     /// <summary>The root folder of Debian 13 hosts with Pacemaker, pcs, crmsh and PAF.</summary>

@@ -72,6 +72,8 @@ internal static class Requirements
         Need.Debian12Hosts => DebianRoot("bookworm", "./test full packages"),
         Need.Debian13Hosts => DebianRoot("trixie", "./test full packages"),
         Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy_nftables", "deploy/lab/manual root"),
+        Need.LibvirtHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
+            ?? DebianRoot("bookworm-linux-image-*_fence-virtd_*_curl", "deploy/lab/manual libvirt-root"),
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
         Need.SwitchingHosts => DebianRoot("trixie-*_pcs_crmsh_*", "deploy/lab/manual switching-root"),
         Need.Switching12Hosts => DebianRoot("bookworm-*_pcs_crmsh_*", "deploy/lab/manual switching-12-root"),

@@ -52,7 +52,7 @@ ROOTS = {
     "databases": ("deploy/lab/manual production-root", "deploy/lab/manual root"),
     "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root"),
     **dict.fromkeys(("manual", "witness", "balancers"), ("deploy/lab/manual root",)),
-    "guests": ("deploy/lab/manual guest-root",),
+    "guests": ("deploy/lab/manual guest-root", "deploy/lab/manual libvirt-root"),
     **dict.fromkeys(STORAGE_AREAS, ("deploy/lab/kernels root",)),
     "benchmarks": (DEBIAN_12,),
 }
