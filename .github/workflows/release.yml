@@ -11,10 +11,10 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    # The build machine's glibc decides on which systems the packages run.
+    # The build machine's glibc decides on which systems the arm64 package runs.
     container: debian:12
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl gcc git libc6-dev libicu72 python3
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl gcc git libc6-dev libicu72 python3
       # The version of a package includes the number of commits.
       - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
         with:
@@ -24,11 +24,16 @@ jobs:
       - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
         with:
           dotnet-version: 10.0.x
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - name: Check that the tag names the version in Directory.Build.props
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: deploy/package
       - run: deploy/package --arch arm64
       - run: deploy/package rpm
+      - name: Check that the RPM runs on RHEL 8
+        run: rpm --query --requires --package artifacts/ha-*.rpm | grep -F GLIBC_2.28
       - name: Write the checksums
         working-directory: artifacts
         run: sha256sum -- *.deb *.rpm > SHA256SUMS

@@ -4,12 +4,18 @@ Version: %{version}
 Release: 1
 Summary: High-availability cluster manager
 License: Apache-2.0
-Requires: glibc >= %{glibc}, openssl-libs, shadow-utils, findutils
-Requires(pre): coreutils
-Recommends: resource-agents, fence-agents-all, nftables
-Suggests: corosync, python3
+# Libraries and programs, because Red Hat and SUSE name their packages differently.
+Requires: libc.so.6(GLIBC_%{glibc})(64bit), libstdc++.so.6(GLIBCXX_3.4.22)(64bit), libgcc_s.so.1()(64bit)
+Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit))
+Requires(pre): /usr/bin/install
+Requires(post): /usr/bin/find, /usr/bin/getent, /usr/bin/mktemp, /usr/sbin/groupadd
+Requires(preun): /usr/bin/grep
+Suggests: resource-agents, nftables, corosync, python3
 AutoReqProv: no
 %global __os_install_post %{nil}
+%global _build_id_links none
+# In FIPS mode, rpm refuses MD5. 8 is SHA-256.
+%global _binary_filedigest_algorithm 8
 
 %description
 HaCluster keeps services, virtual IPs and databases running on a group of hosts, with automatic failover and fencing.
@@ -24,6 +30,7 @@ cp -a %{tree}/. %{buildroot}/
 /usr/lib/ha
 %dir /usr/libexec/ha
 /usr/libexec/ha/base
+/usr/libexec/ha/daemon
 /usr/libexec/ha/versions
 %verify(not link mtime) /usr/libexec/ha/current
 /usr/lib/firewalld/services/ha.xml
@@ -44,6 +51,7 @@ cp -a %{tree}/. %{buildroot}/
 %post
 /usr/libexec/ha/versions activate
 getent group haclient > /dev/null || groupadd --system haclient
+/usr/share/ha/selinux/module load
 # Earlier releases created these files for root only. They hold no secret, and members of haclient must read them.
 for file in /etc/ha/node.conf /etc/ha/nodes.conf; do
   if [ -f $file ] && [ -n "$(find $file -user root -perm 600)" ]; then chgrp haclient $file; chmod 640 $file; fi
@@ -62,11 +70,13 @@ if [ "$1" = 0 ] && [ ! -e /etc/firewalld/services/ha.xml ] && grep -rqs --includ
   echo "A firewalld rule uses the service 'ha'. Delete /etc/firewalld/services/ha.xml after you have removed that rule." >&2
 fi
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
-  systemctl disable -q --now ha ha-vrrp 2> /dev/null || systemctl stop ha ha-vrrp
+  systemctl disable -q --now ha ha-vrrp 2> /dev/null || systemctl stop ha ha-vrrp || exit 1
 fi
+if [ "$1" = 0 ]; then /usr/share/ha/selinux/module remove; fi
 
 %postun
 if [ "$1" = 0 ]; then rm -rf /usr/libexec/ha; fi
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 
 %posttrans
 # What runs on this host goes on while the program is exchanged.

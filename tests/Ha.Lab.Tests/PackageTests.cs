@@ -18,6 +18,20 @@ public sealed class PackageTests
         Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
     }
 
+    [Fact, Requires(Need.RpmHosts)]
+    public void Dnf_and_zypper_install_upgrade_and_remove_the_RPM()
+    {
+        var (code, output) = Lab.Script("rpms", "--name", Lab.NewPrefix());
+        Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
+    }
+
+    [Fact, Requires(Need.ManualHosts, Need.OldLibraries)]
+    public void A_database_fails_over_on_the_libraries_of_RHEL_8()
+    {
+        var (code, output) = Lab.Script("portable", "--name", Lab.NewPrefix());
+        Assert.True(code == 0 && output.Contains("all checks passed", StringComparison.Ordinal), output);
+    }
+
     [Fact]
     public void Upgrades_and_downgrades_keep_only_the_files_of_running_processes()
     {

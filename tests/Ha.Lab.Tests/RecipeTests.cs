@@ -31,6 +31,9 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.KernelHosts, Need.Minio), Trait("Tier", "release/drbd")]
     public void Two_servers_and_a_bucket_keep_every_upload() => ManualTests.Play("two-servers");
 
+    [Fact, Requires(Need.Lab, Need.SelinuxHosts), Trait("Tier", "release/selinux")]
+    public void With_SELinux_enforcing_a_failover_causes_no_denial() => ManualTests.Play("selinux");
+
     [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/shared-disk")]
     public void With_SBD_only_one_node_writes_to_a_shared_disk() => ManualTests.Play("shared-disk");
 

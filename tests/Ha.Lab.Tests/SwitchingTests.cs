@@ -14,4 +14,10 @@ public sealed class SwitchingTests
 
     [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/drbd")]
     public void A_file_system_on_DRBD_stays_mounted() => ManualTests.Play("switching-drbd");
+
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/shared-disk")]
+    public void A_pair_with_an_SBD_disk_is_handed_over_without_a_reset() => ManualTests.Play("switching-sbd");
+
+    [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/scsi")]
+    public void Diskless_SBD_and_fence_scsi_are_handed_over_without_a_reset() => ManualTests.Play("switching-diskless");
 }

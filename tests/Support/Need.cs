@@ -40,6 +40,7 @@ internal enum Need
     Bird,
     Knot,
     Minio,
+    OldLibraries,
     AwsCli,
     FenceDevices,
     Promtool,
@@ -62,6 +63,8 @@ internal enum Need
 
     /// <summary>QEMU, and Debian hosts with their own kernel.</summary>
     KernelHosts,
+    SelinuxHosts,
+    RpmHosts,
 
     /// <summary>Ansible, and Debian hosts with an SSH server.</summary>
     Ansible,

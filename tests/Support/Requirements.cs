@@ -43,6 +43,9 @@ internal static class Requirements
         Need.Minio => Unless(
             File.Exists(Environment.GetEnvironmentVariable("HA_TEST_MINIO")),
             "needs HA_TEST_MINIO, the path of minio; ./test full witness installs one"),
+        Need.OldLibraries => Unless(
+            Directory.Exists(Environment.GetEnvironmentVariable("HA_TEST_OLD_LIBRARIES")),
+            "needs HA_TEST_OLD_LIBRARIES, a conda environment with glibc 2.28; ./test full packages installs one"),
         Need.Redis => Server("redis-server", "/usr/bin/redis-server"),
         Need.Haproxy => Package("haproxy", "/usr/sbin/haproxy"),
         Need.Patroni => Package(
@@ -84,6 +87,10 @@ internal static class Requirements
         Need.KernelHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")
             ?? DebianRoot("bookworm-linux-image-amd64_*_pacemaker_*", "deploy/lab/kernels root"),
+        Need.SelinuxHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
+            ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")
+            ?? DebianRoot("bookworm-linux-image-amd64_*_selinux-*_curl", "HA_LAB_SELINUX=1 deploy/lab/kernels root"),
+        Need.RpmHosts => DebianRoot("bookworm-dnf_*_ansible-core", "deploy/lab/rpms root"),
         Need.Ansible => Package("ansible-core openssh-client curl", "/usr/bin/ansible-playbook", "/usr/bin/ssh")
             ?? DebianRoot("bookworm-openssh-server_*", "deploy/lab/fleet root"),
 

@@ -73,6 +73,7 @@ def _environment(stage: Stage) -> dict[str, str]:
         "HA_LAB_LOGS": str(stage.directory / "hosts"),
         "HA_TEST_MYSQL": str(conda.MYSQL.program("mysqld")),
         "HA_TEST_MINIO": str(conda.MINIO.program("minio")),
+        "HA_TEST_OLD_LIBRARIES": str(conda.OLD_LIBRARIES.prefix),
         "HA_TEST_FIRST_SEED": str(_first_seed()),
         # At the lowest priority, a test host can need more than the default of 90 s to start.
         "VSTEST_CONNECTION_TIMEOUT": "3600",

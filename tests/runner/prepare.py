@@ -18,6 +18,7 @@ DATABASES = "postgresql-15 mariadb-server mariadb-backup redis-server resource-a
 PACEMAKER = "pacemaker pacemaker-cli-utils"
 PATRONI = "patroni etcd-server etcd-client python3-etcd python3-psycopg2"
 STORAGE_AREAS = ("drbd", "shared-disk", "scsi")
+EMULATION = f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs curl"
 DEBIAN_PACKAGES = {
     "gate": f"{LAB} {DATABASES} chromium keepalived libpcap0.8",
     "model": "spin gcc libc6-dev",
@@ -33,12 +34,12 @@ DEBIAN_PACKAGES = {
     "vrrp": f"{LAB} keepalived frr libpcap0.8 socat",
     "routed": f"{LAB} frr bird2 knot bind9-dnsutils awscli curl",
     "databases": f"{LAB} {DATABASES} {PATRONI} haproxy pgbackrest debootstrap curl",
-    "packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg",
+    "packages": f"{LAB} debootstrap ansible-core openssh-client curl apt-utils gnupg postgresql-client-15",
     "manual": f"{LAB} debootstrap curl postgresql-client-15",
     "witness": f"{LAB} debootstrap curl postgresql-client-15",
     "balancers": f"{LAB} debootstrap curl socat wrk",
     "guests": f"{LAB} debootstrap curl",
-    **dict.fromkeys(STORAGE_AREAS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs curl"),
+    **dict.fromkeys((*STORAGE_AREAS, "selinux"), EMULATION),
     "benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap curl wrk iperf3",
     "rivals": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI}",
 }
@@ -50,7 +51,8 @@ ROOTS = {
     "pacemaker2": ("deploy/lab/manual switching-12-root",),
     "fencing": (DEBIAN_12, "deploy/lab/manual root"),
     "databases": ("deploy/lab/manual production-root", "deploy/lab/manual root"),
-    "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root"),
+    "packages": (DEBIAN_12, DEBIAN_13, "deploy/lab/fleet root", "deploy/lab/rpms root", "deploy/lab/manual root"),
+    "selinux": ("env HA_LAB_SELINUX=1 deploy/lab/kernels root",),
     **dict.fromkeys(("manual", "witness", "balancers"), ("deploy/lab/manual root",)),
     "guests": ("deploy/lab/manual guest-root", "deploy/lab/manual libvirt-root"),
     **dict.fromkeys(STORAGE_AREAS, ("deploy/lab/kernels root",)),
@@ -71,6 +73,8 @@ def steps_for(suite: Suite) -> dict[str, Work]:
     steps = {command.removeprefix("env "): _command(*command.split()) for command in ROOTS.get(suite.area, ())}
     if suite.area in ("witness", "drbd"):
         steps["MinIO from conda-forge"] = conda.MINIO.install
+    if suite.area == "packages":
+        steps["glibc 2.28 from conda-forge"] = conda.OLD_LIBRARIES.install
     if suite.area in RELEASES:
         commit = _release(RELEASES[suite.area])
         steps[f"build of release {commit}"] = _release_build(commit)

@@ -10,7 +10,9 @@ using Ha.Cli.Text;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
+using Ha.Node.Commands.HostChecks;
 using Ha.Node.Settings;
+using Ha.Resources.Linux;
 using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Commands;
@@ -76,6 +78,7 @@ internal static class FileCommands
             {
                 read = await AgentInspection.Of(
                     read, AgentInspection.SettingsIn(NodeFile.DefaultPath), checksHost: true, cancel);
+                read = read with { Diagnostics = [.. read.Diagnostics, .. await CheckSelinux(call, read, cancel)] };
             }
 
             if (read is { HasErrors: false, Configuration: { } configuration } && !call.Json)
@@ -92,6 +95,19 @@ internal static class FileCommands
                 : ExitCode.Ok;
         });
         return command;
+    }
+
+    private static Task<IReadOnlyList<Hocon.Diagnostic>> CheckSelinux(
+        Invocation call, ClusterFile file, CancellationToken cancel)
+    {
+        if (!call.Json && SelinuxInspection.Mode(new HostReader()) is { } mode)
+        {
+            call.Note(mode);
+        }
+
+        var agents = (file.Configuration?.Resources ?? []).SelectMany(ResourceTree.Of).OfType<Primitive>()
+            .Select(one => one.Agent);
+        return SelinuxInspection.OfHost(agents.Where(one => one?.Class == "systemd").Select(one => one!.Type), cancel);
     }
 
     private static int CheckNode(Invocation call, string path)

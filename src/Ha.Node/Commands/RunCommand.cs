@@ -7,6 +7,7 @@ using Ha.Cli.Text;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 using Ha.Resources.Agents.Systemd;
+using Ha.Resources.Linux.Processes;
 using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Commands;
@@ -79,6 +80,7 @@ internal static class RunCommand
         try
         {
             DiagnosticsText.Print(call, settings.EnvironmentFile, settings.CheckEnvironment(), withSummary: false);
+            NativeProcess.RequirePidfds();
             var systemd = ReadyNotice.TakeSocket();
             await WatchdogDrivers.OfHost.Load(settings.Watchdog, call.Note);
             await using var host = new NodeHost(settings) { NodeFilePath = nodeFile, GivenName = givenName };

@@ -106,9 +106,10 @@ internal static class SetupSteps
         string.Join(", ", nodes.Select(node => $"{node.Name} ({string.Join(", ", node.Addresses)})"));
 
     /// <summary>Preserves the existing node.conf and appends only the settings that must change.</summary>
-    public static string SaveSettings(NodeSettings settings, string config, string name, bool isEmbedded)
+    public static string SaveSettings(
+        NodeSettings settings, string config, string name, bool isEmbedded, string otherLines = "")
     {
-        var text = new StringBuilder();
+        var text = new StringBuilder(otherLines);
         text.Append(settings.Engine == "embedded" || !isEmbedded ? "" : "engine = embedded\n");
         text.Append(settings.Name == name ? "" : $"name = {Hocon.HoconWriter.Line(Hocon.HoconWriter.Text(name))}\n");
         if (text.Length == 0)

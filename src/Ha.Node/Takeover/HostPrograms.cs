@@ -51,14 +51,15 @@ internal sealed record HostPrograms(TimeSpan Limit, CancellationToken Cancel)
     }
 
     /// <summary>Stops and masks a manager's unit, unless that would stop its resources.</summary>
-    public async Task StopAndMask(IClusterManager manager, string unit)
+    /// <param name="stop">Stops the unit, if that takes more than <c>systemctl stop</c>.</param>
+    public async Task StopAndMask(IClusterManager manager, string unit, Func<Task>? stop = null)
     {
         // A masked unit has no KillMode=process, so stopping it would kill the services in its cgroup.
         if (await Property(unit, "LoadState") != "masked")
         {
             await WaitFor($"{unit} is in maintenance mode", async () => await manager.State() < ManagerState.Paused);
             Cancel.ThrowIfCancellationRequested();
-            await Systemd("stop", unit);
+            await (stop?.Invoke() ?? Systemd("stop", unit));
             await Systemd("disable", "--no-reload", unit);
             await Systemd("mask", unit);
         }

@@ -12,6 +12,7 @@ internal static class KnownAgents
     [
         "IPaddr2", "Dummy", "Stateful", "ping", "nginx", "pgsqlms", "redis", "drbd", "Filesystem", "LVM-activate",
         "nfsserver", "exportfs", "podman", "VirtualDomain", "fence_ipmilan", "fence_redfish", "fence_apc_snmp",
+        "fence_sbd", "fence_scsi",
     ];
 
     private static readonly string[] s_pafAttributes =

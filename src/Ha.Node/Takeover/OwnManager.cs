@@ -15,6 +15,7 @@ using Ha.Node.Commands;
 using Ha.Node.Settings;
 using Ha.Policy;
 using Ha.Resources.Agents.Systemd;
+using Ha.Resources.Linux;
 using static Ha.Node.Takeover.HandoverRules;
 
 namespace Ha.Node.Takeover;
@@ -48,7 +49,7 @@ internal sealed class OwnManager(
     {
         await Commit(new CibChange.SetProperty(MaintenanceOption, Frozen, Reason));
         var cib = await ReadWhenIdle();
-        var text = ReturnCib.Of(cib, corosync, settings.OpenSecrets());
+        var text = ReturnCib.Of(cib, corosync, settings.OpenSecrets(), ReadFencing());
         return new Snapshot(Manager.HaCluster, text, PacemakerTools.PlacementOf(cib, isLive: true));
     }
 
@@ -80,12 +81,14 @@ internal sealed class OwnManager(
             .Where(path => !s_keptFiles.Any(kept => Path.GetFileName(path).StartsWith(kept, StringComparison.Ordinal)))
             .Append(Path.Combine(Path.GetDirectoryName(file)!, "conf.d")));
 
-        var text = TakeoverImport.Of(PacemakerTools.Parse(snapshot.Cib)).Text;
+        var (former, fencing) = (PacemakerTools.Parse(snapshot.Cib), ReadFencing());
+        var text = TakeoverImport.Of(former, fencing).Text;
         HostPrograms.Require(file, PrivateFile.WriteKeepingOld(file, text, out _));
         OutdatedFile.Record(call, file, revision: 1);
 
         var written = AgentInspection.SettingsIn(nodeFile);
-        HostPrograms.Require(nodeFile, SetupSteps.SaveSettings(written, nodeFile, settings.Name, isEmbedded: false));
+        HostPrograms.Require(nodeFile, SetupSteps.SaveSettings(
+            written, nodeFile, settings.Name, isEmbedded: false, HostFencingRules.NodeLines(former.Configuration, fencing)));
         HostPrograms.Require(settings.EnvironmentFile, PacemakerEnvironment.CopyTo(settings.EnvironmentFile));
         return Task.CompletedTask;
     }
@@ -99,6 +102,7 @@ internal sealed class OwnManager(
             File.Delete(path);
         }
 
+        await new SbdService(host).AdaptToOwnManager(ReadFencing());
         await host.Systemd("unmask", Unit);
         await (isEnabled ? host.Systemd("enable", Unit, "corosync.service") : Task.CompletedTask);
         await host.Systemd("start", Unit);
@@ -111,7 +115,7 @@ internal sealed class OwnManager(
     public async Task Load(Snapshot snapshot)
     {
         var former = PacemakerTools.Parse(snapshot.Cib);
-        var (import, cib) = (TakeoverImport.Of(former), await ReadWhenIdle());
+        var (import, cib) = (TakeoverImport.Of(former, ReadFencing()), await ReadWhenIdle());
         var state = import.State.Append(AdminEpoch.After(former, Reason));
         foreach (var change in state.Where(change => IsMissing(cib, change)))
         {
@@ -129,6 +133,9 @@ internal sealed class OwnManager(
 
     public async Task<(IReadOnlyList<string> Placement, IReadOnlyList<string> Actions)> Observe()
     {
+        // A node's probes wait for its unfencing.
+        await host.WaitFor("all nodes have tried to unfence themselves", async () => await TryRead() is { } now
+            && corosync.Nodes.All(node => UnfencingReport.Of(now, node.Name).State != UnfencingState.Pending));
         var cib = CibChanges.Apply(await ReadWhenIdle(), new CibChange.SetProperty(MaintenanceOption, null, "")).Cib;
         var actions = PolicyEngine.Plan(cib, HostPrograms.Now, withReasons: false).Graph.Actions.Where(action =>
             action.Kind == ActionKind.Fence
@@ -147,9 +154,24 @@ internal sealed class OwnManager(
             throw new IOException($"HaCluster manages the cluster, but {resource} has failed on {node}. Run 'ha why {resource}'.");
         }
 
+        await RequireFencing();
         if (!before.Configuration.Alerts.IsEmpty)
         {
             await CommandTree.Run(["alerts", "test"], call.Error, call.Error);
+        }
+    }
+
+    private static HostFencing ReadFencing() =>
+        HostFencing.Read(new HostReader(), AgentInspection.SettingsIn(NodeFile.DefaultPath));
+
+    private async Task RequireFencing()
+    {
+        var problems = "";
+        async Task<bool> IsReady() => await TryRead() is { } cib
+            && (problems = string.Join("; ", HostFencingRules.ProblemsOf(cib))).Length == 0;
+        if (!await SetupSteps.WaitUntil(IsReady, host.Limit, host.Cancel))
+        {
+            throw new IOException($"HaCluster manages the cluster, but its fencing is not ready: {problems}. Run 'ha fence test'.");
         }
     }
 

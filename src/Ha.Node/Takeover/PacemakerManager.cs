@@ -15,6 +15,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
     public const string DropIn = "50-pacemaker.conf";
 
     private readonly PacemakerTools _tools = new(host);
+    private readonly SbdService _sbd = new(host);
 
     public async Task<ManagerState> State() => !await host.IsRunning(Unit) ? ManagerState.Stopped
         : await TryQuery() is { } cib ? StateOf(cib.Configuration.Property(MaintenanceOption)) : ManagerState.Starting;
@@ -31,7 +32,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
 
     public async Task Stop(Snapshot? snapshot)
     {
-        await host.StopAndMask(this, Unit);
+        await host.StopAndMask(this, Unit, StopWithSbd);
         if (snapshot?.Of == Manager.Pacemaker && HasChangedSince(snapshot.Cib, await File.ReadAllTextAsync(CibFile)))
         {
             throw new IOException("Pacemaker's configuration changed after the snapshot. Make no changes during a handover.");
@@ -61,6 +62,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
             File.Delete(own);
         }
 
+        await _sbd.Restore();
         await host.Systemd("unmask", Unit);
         await (isEnabled ? host.Systemd("enable", Unit) : Task.CompletedTask);
         await host.Systemd("reset-failed", "pacemaker*");
@@ -99,6 +101,23 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
     {
         await _tools.Run("crm_attribute", "--name", MaintenanceOption, staysPaused ? "--update=true" : "--delete");
         await QueryWhenIdle();
+    }
+
+    // With SBD_SYNC_RESOURCE_STARTUP, pacemakerd exits only when a client named sbd has seen its shutdown.
+    private async Task StopWithSbd()
+    {
+        if (!await host.IsRunning(Unit))
+        {
+            return;
+        }
+
+        await _sbd.End();
+        await host.Systemd("stop", "--no-block", Unit);
+        await host.WaitFor("Pacemaker has stopped", async () =>
+        {
+            await _tools.Try("crmadmin", "--pacemakerd", "--ipc-name", "sbd");
+            return !await host.IsRunning(Unit);
+        });
     }
 
     private static bool HasChangedSince(string snapshot, string stored) =>

@@ -13,11 +13,12 @@ namespace Ha.Node.Takeover;
 /// <summary>Writes the CIB with which Pacemaker takes the cluster back.</summary>
 internal static class ReturnCib
 {
-    public static string Of(Cib cib, CorosyncConfiguration corosync, SecretStore secrets)
+    public static string Of(Cib cib, CorosyncConfiguration corosync, SecretStore secrets, HostFencing host)
     {
-        var configuration = cib.Configuration with
+        var usable = HostFencingRules.ForPacemaker(cib.Configuration, host);
+        var configuration = usable with
         {
-            Resources = MemberRoles.WithoutMarks(cib.Configuration.Resources),
+            Resources = MemberRoles.WithoutMarks(usable.Resources),
             Nodes = [.. cib.Configuration.Nodes.Select(node =>
                 corosync.Nodes.FirstOrDefault(one => one.Name == node.Name) is { } known ? node with { Id = $"{known.NodeId}" } : node)],
             Alerts = [.. cib.Configuration.Alerts.Where(alert => !IsBuiltIn(alert))],

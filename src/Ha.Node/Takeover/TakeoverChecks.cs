@@ -11,12 +11,8 @@ namespace Ha.Node.Takeover;
 /// <summary>Judges a cluster's CIB before a handover. Pure functions.</summary>
 internal static class TakeoverChecks
 {
-    private const string WithDowntime = "migrate with downtime: (1) set stop-all-resources=true and wait; (2) set stonith-enabled=false, and delete that "
-        + "fence device and stonith-watchdog-timeout; (3) with SBD, disable sbd and restart the cluster on all nodes; (4) run 'ha takeover'; "
-        + "(5) set up fencing again; (6) remove stop-all-resources. See \"Migrate with downtime\" in /usr/share/doc/ha/docs/pacemaker.md";
-
-    public static TakeoverFinding Sbd { get; } =
-        Unsupported("The cluster uses SBD, which can reset a host when Pacemaker stops beside active resources", WithDowntime);
+    private const string WithWatchdog = "with three nodes or more, set 'watchdog = /dev/watchdog' in /etc/ha/node.conf on every node. "
+        + "Otherwise, put a power fence device or an SBD disk into the same fencing level";
 
     /// <summary>Returns what prevents a handover in either direction.</summary>
     public static IEnumerable<TakeoverFinding> OfState(Cib cib, CorosyncConfiguration corosync, long now, bool isLive)
@@ -40,18 +36,8 @@ internal static class TakeoverChecks
             yield return Unsupported($"{agent.Agent}: {agent.Reason}");
         }
 
-        if (UsesWatchdog(configuration))
-        {
-            yield return Sbd;
-        }
-
         foreach (var resource in KnownAgents.Primitives(configuration))
         {
-            if (StorageFencing.IsDevice(resource))
-            {
-                yield return Unsupported($"The fence device {resource.Id} needs unfencing, which restarts the resources", WithDowntime);
-            }
-
             foreach (var pair in resource.Parameters.EffectiveValues().Where(pair => pair.Value == "lrm://"))
             {
                 yield return Required(
@@ -62,7 +48,8 @@ internal static class TakeoverChecks
 
     public static IEnumerable<TakeoverFinding> OfImport(TakeoverImport import) =>
     [
-        .. import.Notes.Select(note => note.Code switch
+        // The check queries the disks for the reservation keys of HA4125.
+        .. import.Notes.Where(note => note.Code != "HA4125").Select(note => note.Code switch
         {
             "HA4112" or "HA4127" or "HA4128" => Unsupported(TextOf(note)),
             _ => CibImport.IsLoss(note) ? Required(TextOf(note), "correct or remove that in Pacemaker") : Difference(TextOf(note)),
@@ -73,9 +60,13 @@ internal static class TakeoverChecks
 
     /// <summary>Judges the results of <c>ha check</c>. The takeover sets the node's name itself, and the timeouts are
     /// those that Pacemaker used.</summary>
-    public static IEnumerable<TakeoverFinding> OfFile(IEnumerable<Diagnostic> diagnostics) =>
-        diagnostics.Where(one => one.Code is not ("HA2126" or "HA2197")).Select(one => one switch
+    /// <param name="setsWatchdog">True if the takeover also sets the node's watchdog.</param>
+    public static IEnumerable<TakeoverFinding> OfFile(IEnumerable<Diagnostic> diagnostics, bool setsWatchdog = false) =>
+        diagnostics.Where(one => one.Code is not ("HA2126" or "HA2197") && !(setsWatchdog && one.Code is "HA2147" or "HA2148"))
+        .Select(one => one switch
         {
+            { Code: "HA2138" } => Required(TextOf(one), WithWatchdog),
+            { Code: "HA2147" or "HA2148" } => Required(TextOf(one), one.Fix),
             { Code: "HA2232" } => Unsupported(TextOf(one)),
             { Severity: Severity.Error } or { Code: "HA2155" } or { PreventsTakeover: true } =>
                 Required(TextOf(one), one.Fix),
@@ -102,11 +93,6 @@ internal static class TakeoverChecks
             yield return Unsupported($"{resource.Id} uses the built-in agent {resource.Agent}, which Pacemaker cannot run", "replace it with an OCF agent");
         }
 
-        if (UsesWatchdog(configuration) || KnownAgents.Primitives(configuration).Any(StorageFencing.IsDevice))
-        {
-            yield return Unsupported("Watchdog, SBD and SCSI fencing cannot be handed over", "stop the resources, and remove that fencing first");
-        }
-
         foreach (var witness in Witnesses.Of(configuration))
         {
             yield return Unsupported($"{witness} is a witness, on which Pacemaker would run resources", "remove it from the cluster");
@@ -122,10 +108,6 @@ internal static class TakeoverChecks
             yield return Difference($"Pacemaker does not run the check of {resource}");
         }
     }
-
-    private static bool UsesWatchdog(Configuration configuration) =>
-        WatchdogPromise.ConfiguredTimeout(configuration) is not null
-        || KnownAgents.Primitives(configuration).Any(one => one.Agent?.Type is "fence_sbd" or "external/sbd" or "fence_watchdog");
 
     private static string TextOf(Diagnostic diagnostic) => $"{diagnostic.Code}: {diagnostic.Message}";
 }

@@ -13,9 +13,9 @@ internal sealed record TakeoverImport(
     string Text, IReadOnlyList<Diagnostic> Notes, IReadOnlyList<CibChange> State,
     IReadOnlyList<Constraint> StateConstraints)
 {
-    public static TakeoverImport Of(Cib cib)
+    public static TakeoverImport Of(Cib cib, HostFencing host)
     {
-        var state = ImportedState.Of(cib);
+        var state = ImportedState.Of(cib with { Configuration = HostFencingRules.Completed(cib.Configuration, host) });
         var imported = CibImport.ToClusterFile(state.Configuration);
         var constraints = imported.Configuration.Constraints.ToLookup(ImportedState.IsState);
         var text = ClusterFileWriter.Write(imported.Configuration with { Constraints = [.. constraints[false]] });

@@ -17,6 +17,7 @@ namespace Ha.Node.Takeover;
 internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfiguration corosync, HostPrograms host)
 {
     private readonly PacemakerTools _tools = new(host);
+    private readonly HostFencing _fencing = HostFencing.Read(new HostReader(), settings);
 
     public async Task<TakeoverCheckReply> OfTakeover()
     {
@@ -27,13 +28,15 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
 
         var (text, diagnostics) = (await _tools.Query(), new DiagnosticList());
         var cib = PacemakerTools.Parse(text, diagnostics);
-        var import = TakeoverImport.Of(cib);
+        var import = TakeoverImport.Of(cib, _fencing);
+        var setsWatchdog = HostFencingRules.NodeLines(cib.Configuration, _fencing).Length > 0;
         var file = await import.Inspect(settings, checksHost: true, host.Cancel);
         List<TakeoverFinding> findings =
         [
             .. TakeoverChecks.OfState(cib, corosync, HostPrograms.Now, isLive: false),
             .. TakeoverChecks.OfPacemaker(cib.Configuration), .. TakeoverChecks.OfImport(import),
-            .. TakeoverChecks.OfFile([.. diagnostics.Items, .. file.Diagnostics]), .. OfEngine(), .. await OfUnits(),
+            .. TakeoverChecks.OfFile([.. diagnostics.Items, .. file.Diagnostics], setsWatchdog),
+            .. HostFencingRules.OfTakeover(cib.Configuration, _fencing), .. OfEngine(), .. await OfUnits(),
             .. PacemakerUsers.Of(new HostReader(), PacemakerTools.AreDiverted),
             .. PacemakerEnvironment.Findings(new HostReader()),
         ];
@@ -41,7 +44,8 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
         {
             findings.AddRange(TakeoverChecks.OfBehavior(configuration));
             findings.AddRange(FailoverChecks.OfQuorum(configuration, await ReadQuorum(), HostPrograms.Now));
-            findings.AddRange(await OfPlans(text, cib with { Configuration = import.WithState(configuration) }));
+            var scheduled = HostFencingRules.WithoutUnfencing(import.WithState(configuration));
+            findings.AddRange(await OfPlans(text, cib with { Configuration = scheduled }));
             findings.AddRange(configuration.IsFencingEnabled ? await OfFencing(configuration) : []);
         }
 
@@ -58,7 +62,8 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
         List<TakeoverFinding> findings =
         [
             .. TakeoverChecks.OfState(cib, corosync, HostPrograms.Now, isLive: true),
-            .. TakeoverChecks.OfReturn(cib.Configuration), .. OfEngine(),
+            .. TakeoverChecks.OfReturn(cib.Configuration), .. HostFencingRules.OfReturn(cib.Configuration, _fencing),
+            .. OfEngine(),
         ];
         if (SettledRules.HasWorkInProgress(cib))
         {
@@ -73,7 +78,7 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
         if (findings.TrueForAll(one => one.Kind == DifferenceKind))
         {
             // This also proves that Pacemaker accepts the CIB.
-            var (_, after) = await _tools.Simulate(ReturnCib.Of(cib, corosync, settings.OpenSecrets()));
+            var (_, after) = await _tools.Simulate(ReturnCib.Of(cib, corosync, settings.OpenSecrets(), _fencing));
             findings.AddRange(PacemakerTools.PlacementOf(cib, isLive: true).Except(PacemakerTools.PlacementOf(after))
                 .Select(line => Required($"Pacemaker would not leave {line}", "set a resource-stickiness, or move the resource first")));
         }
@@ -103,7 +108,12 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
     private async Task<List<TakeoverFinding>> OfUnits()
     {
         const string Unit = PacemakerTools.Unit;
-        var findings = new List<TakeoverFinding>(await host.IsRunning("sbd.service") ? [TakeoverChecks.Sbd] : []);
+        var findings = new List<TakeoverFinding>();
+        if (!_fencing.IsSbdEnabled && await host.IsRunning(SbdService.Unit))
+        {
+            findings.Add(Required($"{SbdService.Unit} is running, but would not start again", "run 'systemctl enable sbd'"));
+        }
+
         if (File.Exists(settings.Socket) && await host.IsRunning("ha.service"))
         {
             findings.Add(Required("ha is already running beside Pacemaker", "run 'ha status'"));
@@ -127,7 +137,7 @@ internal sealed class TakeoverInspection(NodeSettings settings, CorosyncConfigur
 
         var dependents = await host.Property(Unit, "RequiredBy,BoundBy,ConsistsOf");
         findings.AddRange(
-            dependents.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Where(unit => unit != "sbd.service")
+            dependents.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Where(unit => unit != SbdService.Unit)
             .Select(unit => Required($"{unit} would stop together with {Unit}", "remove that dependency")));
         return findings;
     }

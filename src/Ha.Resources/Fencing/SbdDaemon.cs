@@ -12,14 +12,20 @@ internal sealed record SbdDaemon(string ProcessId, ValueMap<string> Slots)
     private const string Inquisitor = "sbd: inquisitor";
     private const string Watcher = "sbd: watcher: ";
 
+    /// <summary>True if the daemon has its Pacemaker integration, and Pacemaker is not running.</summary>
+    public bool WaitsForPacemaker { get; init; }
+
     /// <summary>Returns the running daemon, or null if there is none.</summary>
     public static SbdDaemon? Find(IHostReader host)
     {
         string? inquisitor = null;
         var slots = default(ValueMap<string>);
+        var (watchesPacemaker, hasPacemaker) = (false, false);
         foreach (var id in host.List("/proc").Where(name => name.All(char.IsAsciiDigit)))
         {
             var title = TitleOf(host, id);
+            watchesPacemaker |= title.StartsWith($"{Watcher}Pacemaker", StringComparison.Ordinal);
+            hasPacemaker |= host.Read($"/proc/{id}/comm").TrimEnd() == "pacemakerd";
             if (title.StartsWith(Inquisitor, StringComparison.Ordinal))
             {
                 inquisitor = id;
@@ -31,7 +37,8 @@ internal sealed record SbdDaemon(string ProcessId, ValueMap<string> Slots)
             }
         }
 
-        return inquisitor is null ? null : new SbdDaemon(inquisitor, slots);
+        return inquisitor is null ? null
+            : new SbdDaemon(inquisitor, slots) { WaitsForPacemaker = watchesPacemaker && !hasPacemaker };
     }
 
     /// <summary>Returns the disks that a device writes its messages to.</summary>

@@ -59,6 +59,13 @@ internal static class SbdInspection
                 "add the disks to SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd, enable sbd.service if it is disabled, and reboot");
         }
 
+        if (daemon is { WaitsForPacemaker: true })
+        {
+            yield return new HostFinding(
+                "HA2179", "the sbd daemon waits for Pacemaker, so it may keep this host running after the loss of its disks, and then miss a fencing",
+                "set SBD_PACEMAKER=no and SBD_SYNC_RESOURCE_STARTUP=no in sbd's settings, remove -P from SBD_OPTS, and reboot");
+        }
+
         if (daemon?.HasWatchdog(host) is false)
         {
             yield return new HostFinding(

@@ -80,7 +80,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     {
         var end = default(NativeProcess.SignalInfo);
         var result = Libc.waitid(
-            NativeProcess.ProcessByDescriptor, (uint)Descriptor, &end,
+            NativeProcess.ProcessByPid, (uint)_process, &end,
             NativeProcess.WaitExited | NativeProcess.WaitNoHang | NativeProcess.WaitNoReap);
         var isOwn = end.Code == ExitedByItself;
         (exitCode, signal) = (isOwn ? end.Status : -1, isOwn ? 0 : end.Status);
@@ -93,7 +93,7 @@ internal sealed unsafe class SpawnedProcess : IDisposable
     {
         var end = default(NativeProcess.SignalInfo);
         _ = Libc.waitid(
-            NativeProcess.ProcessByDescriptor, (uint)Descriptor, &end, NativeProcess.WaitExited);
+            NativeProcess.ProcessByPid, (uint)_process, &end, NativeProcess.WaitExited);
         _ = Libc.close(Descriptor);
     }) { IsBackground = true, Name = "reaper" }.Start();
 

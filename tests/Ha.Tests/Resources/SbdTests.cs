@@ -37,6 +37,16 @@ public sealed class SbdTests
     }
 
     [Theory]
+    [InlineData("bash", "waits for Pacemaker")]
+    [InlineData("pacemakerd", null)]
+    public async Task The_Pacemaker_integration_needs_Pacemaker(string otherProcess, string? expected)
+    {
+        SetProcess(12, "sbd: watcher: Pacemaker");
+        _host.Files["/proc/13/comm"] = $"{otherProcess}\n";
+        AssertOnly(expected, await Findings(""));
+    }
+
+    [Theory]
     [InlineData("0 n1 clear", "", "has no slot for n2")]
     [InlineData("0 host1 clear\n1 n2 clear\n2 n1 clear", "", "watches the slot of host1")]
     [InlineData("0 host1 clear\n1 n2 clear", "fencing.sbd.target-map { n1 = host1, n2 = n2 }", null)]

@@ -48,7 +48,8 @@ public sealed class ReturnTests
         MemberRoles.Apply(cib, new CibChange.SetMeta(resource, "target-role", role, "")).Cib;
 
     private static XElement Returned(Cib cib) => XElement.Parse(
-        ReturnCib.Of(cib, new CorosyncConfiguration([], false, true, []), new SecretStore("/nonexistent", null)));
+        ReturnCib.Of(
+            cib, new CorosyncConfiguration([], false, true, []), new SecretStore("/nonexistent", null), HostFencingTests.Plain));
 
     private static IEnumerable<string> RolesIn(XElement cib) => cib.Descendants("nvpair")
         .Where(pair => pair.Attribute("name")?.Value == "target-role")

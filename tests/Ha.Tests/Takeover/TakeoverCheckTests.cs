@@ -18,14 +18,14 @@ public sealed class TakeoverCheckTests
     [InlineData("class='ocf' provider='pacemaker' type='controld'", "", "unsupported", "unsupported")]
     [InlineData("class='ocf' provider='heartbeat' type='Filesystem'", "name='fstype' value='gfs2'", "unsupported", "tested")]
     [InlineData("class='ocf' provider='suse' type='SAPHana'", "", "unsupported", "unsupported")]
-    [InlineData("class='stonith' type='fence_sbd'", "name='devices' value='/dev/sdb'", "unsupported", "untested")]
-    [InlineData("class='stonith' type='fence_scsi'", "name='devices' value='/dev/sdb'", "unsupported", "untested")]
+    [InlineData("class='stonith' type='fence_sbd'", "name='devices' value='/dev/sdb'", "ready", "tested")]
+    [InlineData("class='stonith' type='fence_scsi'", "name='devices' value='/dev/sdb'", "ready", "tested")]
     [InlineData("class='stonith' type='external/ipmi'", "", "unsupported", "unsupported")]
     public void The_verdict_follows_the_agents(string agent, string parameter, string verdict, string status)
     {
         var pair = parameter.Length > 0 ? $"<nvpair id='x1' {parameter}/>" : "";
         var cib = Read($"<primitive id='x' {agent}><instance_attributes id='x0'>{pair}</instance_attributes></primitive>");
-        var import = TakeoverImport.Of(cib);
+        var import = TakeoverImport.Of(cib, HostFencingTests.Plain);
         var reply = new TakeoverCheckReply(
             "n1",
             [
@@ -39,7 +39,7 @@ public sealed class TakeoverCheckTests
     [Fact]
     public void State_stays_out_of_the_file_and_returns_to_its_place()
     {
-        var import = TakeoverImport.Of(Read(""));
+        var import = TakeoverImport.Of(Read(""), HostFencingTests.Plain);
         Assert.DoesNotMatch("standby|master-kv|REPL_INFO|cli-prefer", import.Text);
         Assert.Contains("rack", import.Text, StringComparison.Ordinal);
         var taken = import.WithState(ClusterFileReader.ReadText(import.Text).Configuration!);

@@ -106,7 +106,8 @@ internal static class ImportedDevices
         var parameters = device.Parameters.Select(set => set with
         {
             Values = set.Values
-                .Select(pair => pair.Name == "sbd_device" ? pair with { Name = "devices" } : pair).ToValueList(),
+                .Select(pair => pair.Name != "sbd_device" ? pair
+                    : pair with { Name = "devices", Value = pair.Value?.Replace(';', ',') }).ToValueList(),
         }).ToValueList();
         notes.AddIf(
             parameters.EffectiveValue("devices") is null, "HA4126", device.Origin,

@@ -169,7 +169,7 @@ internal static unsafe class ChildProcess
                 _ = Libc.poll(entries, 3, waitMs);
                 output.Drain(entries[1].ReturnedEvents != 0);
                 errors.Drain(entries[2].ReturnedEvents != 0);
-                if (entries[0].ReturnedEvents != 0 && TryReap(descriptor, out var exitCode, out var signal))
+                if (entries[0].ReturnedEvents != 0 && TryReap(pid, out var exitCode, out var signal))
                 {
                     output.Drain(true);
                     errors.Drain(true);
@@ -219,12 +219,11 @@ internal static unsafe class ChildProcess
         group?.Kill();
     }
 
-    private static bool TryReap(int descriptor, out int exitCode, out int signal)
+    private static bool TryReap(int pid, out int exitCode, out int signal)
     {
         var end = default(NativeProcess.SignalInfo);
         var result = Libc.waitid(
-            NativeProcess.ProcessByDescriptor, (uint)descriptor, &end,
-                NativeProcess.WaitExited | NativeProcess.WaitNoHang);
+            NativeProcess.ProcessByPid, (uint)pid, &end, NativeProcess.WaitExited | NativeProcess.WaitNoHang);
         var exited = end.Code == 1;
         exitCode = exited ? end.Status : -1;
         signal = exited ? 0 : end.Status;
@@ -269,8 +268,12 @@ internal static unsafe class ChildProcess
         _ = Libc.posix_spawn_file_actions_adddup2(actions, input.ReadEnd, 0);
         _ = Libc.posix_spawn_file_actions_adddup2(actions, output.WriteEnd, 1);
         _ = Libc.posix_spawn_file_actions_adddup2(actions, errors.WriteEnd, 2);
-        var root = stackalloc byte[] { (byte)'/', 0 };
-        _ = Libc.posix_spawn_file_actions_addchdir_np(actions, root);
+        if (NativeProcess.CanSetDirectory)
+        {
+            var root = stackalloc byte[] { (byte)'/', 0 };
+            _ = Libc.posix_spawn_file_actions_addchdir_np(actions, root);
+        }
+
         using var argumentVector = new NativeStrings(arguments);
         using var environmentVector = new NativeStrings(environment.Select(pair => $"{pair.Key}={pair.Value}"));
         using var pathText = new NativeStrings([path]);

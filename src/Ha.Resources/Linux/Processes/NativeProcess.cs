@@ -22,8 +22,9 @@ internal static unsafe class NativeProcess
 
     /// <summary>F_DUPFD_CLOEXEC: duplicates a descriptor with close-on-exec set.</summary>
     public const int DuplicateCloseOnExec = 1030;
+
+    /// <summary>P_PID. A child keeps its PID until it is reaped, and older kernels lack P_PIDFD.</summary>
     public const int ProcessByPid = 1;
-    public const int ProcessByDescriptor = 3;
     public const int WaitExited = 4;
     public const int WaitNoHang = 1;
 
@@ -38,6 +39,19 @@ internal static unsafe class NativeProcess
     /// <summary>A buffer size large enough for posix_spawnattr_t (336 bytes), posix_spawn_file_actions_t (80) and
     /// sigset_t (128).</summary>
     public const int OpaqueBytes = 512;
+
+    /// <summary>False before glibc 2.29. A child then inherits the working directory, which for the daemon is the root
+    /// directory anyway.</summary>
+    public static bool CanSetDirectory { get; } = NativeLibrary.TryGetExport(
+        NativeLibrary.GetMainProgramHandle(), nameof(Libc.posix_spawn_file_actions_addchdir_np), out _);
+
+    /// <summary>Throws if the kernel lacks pidfds, without which no process could be watched.</summary>
+    public static void RequirePidfds()
+    {
+        var descriptor = (int)Libc.syscall(PidfdOpenCall, Environment.ProcessId, 0);
+        _ = descriptor >= 0 ? Libc.close(descriptor) : throw new IOException(
+            "the system call pidfd_open is not available. Update to Linux 5.3 or later, or to the latest kernel of your distribution");
+    }
 
     [StructLayout(LayoutKind.Sequential)]
     public struct PollEntry

@@ -12,7 +12,7 @@ echo 0123456789 > "$disk/wwn/vpd_unit_serial"
 echo 1 > "$disk/enable"
 ln -s "$disk" "$group/lun/lun_0/"
 echo 0 > "$group/attrib/authentication"
-for node in n1 n2; do
+for node in n1 n2 n3; do
   mapping=$group/acls/iqn.2026-01.invalid.lab:$node/lun_0
   mkdir -p "$mapping"
   ln -s "$group/lun/lun_0" "$mapping/"

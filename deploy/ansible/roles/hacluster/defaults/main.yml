@@ -6,6 +6,9 @@ hacluster_hosts: "{{ groups['hacluster'] }}"
 hacluster_repository: ""
 hacluster_repository_key: ""
 
+# apt, dnf or zypper. Without facts, it is apt.
+hacluster_package_manager: "{{ ansible_facts['pkg_mgr'] | default('apt') | regex_replace('^(dnf5|yum)$', 'dnf') }}"
+
 # This host's node name and cluster address.
 hacluster_name: "{{ inventory_hostname_short }}"
 hacluster_address: "{{ ansible_facts['default_ipv4']['address'] | default('') }}"
@@ -24,5 +27,5 @@ hacluster_config: ""
 hacluster_apply_yes: true
 
 # For tasks_from: patch
-hacluster_patch_command: [sh, -c, "apt-get update && DEBIAN_FRONTEND=noninteractive apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade"]
+hacluster_patch_command: "{{ hacluster_patch_commands[hacluster_package_manager] }}"
 hacluster_patch_reboot: false

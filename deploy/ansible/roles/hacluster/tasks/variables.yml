@@ -4,6 +4,12 @@
     fail_msg: This host has no default IPv4 address, or facts were not gathered. Set hacluster_address.
     quiet: true
 
+- name: Check that the package manager is known
+  ansible.builtin.assert:
+    that: hacluster_package_manager in hacluster_patch_commands
+    fail_msg: The role cannot use the package manager {{ hacluster_package_manager }}. Set hacluster_package_manager to apt, dnf or zypper.
+    quiet: true
+
 - name: Check that the repository has a key
   ansible.builtin.assert:
     that: hacluster_repository | length == 0 or hacluster_repository_key | trim | length > 0
