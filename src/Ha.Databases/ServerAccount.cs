@@ -128,6 +128,7 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             }
 
             Directory.CreateDirectory(path, mode);
+            SelinuxLabels.Restore(path);
             if (Libc.lchown(path, UserId, GroupId) != 0)
             {
                 throw new IOException($"cannot change the owner of {path} to {Name}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
