@@ -23,8 +23,8 @@ internal sealed record Obstacle(string Node, string Resource, string Text, bool 
 /// <param name="Holders">The nodes that run it, or will.</param>
 /// <param name="Nodes">The nodes that could take it over. For a clone, these are all usable nodes but one.
 /// Where a takeover needs a promotion, only nodes that can be promoted count.</param>
-/// <param name="Obstacles">One for each other node that should be able to, and is not. An instance that cannot be
-/// promoted is none, because its agent reports the cause.</param>
+/// <param name="Obstacles">One for each other node that should be able to, and is not. A built-in agent's
+/// instance that cannot be promoted is none, because that agent reports the cause.</param>
 internal sealed record FailoverTargets(
     ServiceSet Set, List<string> Holders, List<string> Nodes, List<Obstacle> Obstacles)
 {
@@ -81,7 +81,9 @@ internal sealed record FailoverTargets(
             var unready = set.Needs.Where(wanted.Contains).Select(id => Obstacle.OfReadiness(cib, node, id));
             var banned = bans[node].Concat(bans[""]).Select(ban => new Obstacle(
                 node, ban.Id, $"{ban.Id} is banned from {node} ({ban.Reason.Text})", ban.Reason.Code != Cause.Location));
-            if (unready.Concat(banned).FirstOrDefault(one => one is not null) is { } obstacle)
+            var unpromotable = promotions.Where(_ => holder is not null && first.ActiveOn.Count > 0)
+                .Select(id => PromotionNeeds.ObstacleOf(cib, id, node));
+            if (unready.Concat(unpromotable).Concat(banned).FirstOrDefault(one => one is not null) is { } obstacle)
             {
                 targets.Obstacles.Add(obstacle);
             }
@@ -113,7 +115,7 @@ internal sealed record FailoverTargets(
         return
         [
             .. cib.Configuration.Constraints.OfType<LocationConstraint>()
-                .Where(one => ConstraintContent.RulesIn(one).Any(IsMeasured))
+                .Where(one => ConstraintContent.RulesIn(one).Any(IsMeasured)).Concat(PromotionNeeds.DrbdBans(cib))
                 .SelectMany(one => ConstraintContent.RulesIn(one).Select(rule => rule.Id).Append(one.Id)),
         ];
     }

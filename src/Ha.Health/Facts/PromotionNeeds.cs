@@ -28,6 +28,30 @@ internal static class PromotionNeeds
     public static bool IsMet(Cib cib, string primitive, string node) =>
         Score.TryParse(ScoreText(cib, primitive, node) ?? "", out var score) && score >= Score.Zero;
 
+    /// <summary>Returns why an OCF agent's instance on the node cannot be promoted, or null. A built-in agent reports
+    /// that itself.</summary>
+    public static Obstacle? ObstacleOf(Cib cib, string primitive, string node)
+    {
+        var set = ServiceSet.Of(cib.Configuration, primitive)!;
+        var agent = cib.Configuration.WithTemplate(set.Members.First(one => one.Id == primitive)).Agent;
+        if (agent?.Class == "ha")
+        {
+            return null;
+        }
+
+        var text = DrbdBans(cib).Any(ban => ServiceSet.Of(cib.Configuration, ban.Resource ?? "") == set)
+            ? $"DRBD has lost its connection to {node}, or is catching up, so {node} lacks the latest writes of {primitive}"
+            : IsMet(cib, primitive, node) ? null
+            : agent?.Type == DrbdNames.Agent ? $"{node} has no up-to-date copy of {primitive} yet; 'drbdadm status' shows the progress"
+            : $"the agent of {primitive} does not allow a promotion on {node}";
+        return text is null ? null : new Obstacle(node, primitive, text, NeedsCleanup: false);
+    }
+
+    /// <summary>Returns the constraints that DRBD's handler has created. They are faults, and not the administrator's
+    /// choice.</summary>
+    public static IEnumerable<LocationConstraint> DrbdBans(Cib cib) => cib.Configuration.Constraints
+        .OfType<LocationConstraint>().Where(one => one.Id.StartsWith(DrbdNames.BanPrefix, StringComparison.Ordinal));
+
     // With an agent that sets no scores, constraints alone choose the promoted instance.
     private static bool SetsScores(Cib cib, Primitive primitive) =>
         (primitive.Agent is { Class: "ha" } agent && DatabaseNames.AgentTypes.Contains(agent.Type))

@@ -103,6 +103,7 @@ internal static class RecordRegistry
         .. Attributes("alerts", CibChange.AlertCursorAttribute),
         .. Attributes("the web UI", WebRecords.UrlAttribute),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
+        .. Attributes("'ha storage prepare'", DrbdNames.FirstPrefix + "*"),
         .. Attributes("a load balancer", "#balancer-*", "#replying-*"),
         .. Attributes("a virtual IP", "vip-note-*", "virtual-router-*"),
         .. Attributes("fencing", WatchdogPromise.Attribute, UnfencingReport.Attribute, LateFencing.Attribute),

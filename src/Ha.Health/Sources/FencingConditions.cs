@@ -47,7 +47,8 @@ internal static class FencingConditions
     /// <summary>Returns the failed fencing of nodes that have not returned.</summary>
     public static IEnumerable<Condition> Failures(HealthInput input) =>
         from failed in HealthRules.FailedFencing(input.View, input.Plan)
-        select Failed.Of(failed.Target, $"Fencing of {failed.Target} failed: {failed.Error}", Advice(input, failed.Target));
+        let error = StoreConditions.WhyNotFenced(input.Cib.Configuration, failed.Target) ?? failed.Error
+        select Failed.Of(failed.Target, $"Fencing of {failed.Target} failed: {error}", Advice(input, failed.Target));
 
     /// <summary>Returns what would keep a node from being fenced or unfenced.</summary>
     public static IEnumerable<Condition> Readiness(HealthInput input) =>

@@ -2,6 +2,7 @@ using System.Net;
 using Ha.InformationBase.Model;
 using Ha.Node.Commands.HostChecks;
 using Ha.Node.Commands.Storage;
+using Ha.Tests.Health;
 using Ha.Tests.Resources;
 
 namespace Ha.Tests.Node;
@@ -41,9 +42,46 @@ public sealed class VolumeTests
     {
         var host = new FakeHost();
         host.Files["/proc/sys/kernel/hostname"] = "n1\n";
+        host.Files["/srv/up/old"] = "";
         host.Files[path] = content;
         var problem = await VolumeInspection.Problem(s_volume, "n1", host);
         Assert.Matches(expected, problem ?? "");
+    }
+
+    [Theory]
+    [InlineData(true, "/srv/up does not exist"), InlineData(false, "^$")]
+    public async Task Only_the_first_host_needs_the_directory(bool isFirst, string expected)
+    {
+        var host = new FakeHost { Files = { ["/proc/sys/kernel/hostname"] = "n1\n" } };
+        Assert.Matches(expected, await VolumeInspection.Problem(s_volume with { IsFirst = isFirst }, "n1", host) ?? "");
+    }
+
+    [Theory]
+    [InlineData("n2", true, "n2 has already prepared r0"), InlineData("n2", false, "^$"), InlineData("n1", true, "^$")]
+    public void Only_one_host_can_be_the_first(string earlier, bool isFirst, string expected)
+    {
+        var world = new HealthWorld();
+        world.Apply(new CibChange.SetAttribute(earlier, s_volume.FirstAttribute, "1", false, ""));
+        var problem = VolumeInspection.OfCluster(s_volume with { IsFirst = isFirst }, "n1", world.Cib, new FakeHost());
+        Assert.Matches(expected, problem ?? "");
+    }
+
+    [Theory]
+    [InlineData("r0", "may have used it since"), InlineData("r1", "^$")]
+    public void An_unfinished_volume_is_kept_if_the_cluster_has_it(string configured, string expected)
+    {
+        var world = new HealthWorld($"resources.disk {{ agent = \"ocf:linbit:drbd\", params.drbd_resource = {configured} }}");
+        var host = new FakeHost { Files = { [s_volume.UnfinishedMark] = "" } };
+        Assert.Matches(expected, VolumeInspection.OfCluster(s_volume, "n1", world.Cib, host) ?? "");
+    }
+
+    [Fact]
+    public async Task An_unfinished_volume_is_removed_although_steps_do_not_apply()
+    {
+        await Preparation(s_volume with { Disk = "/dev/sdb" }, failing: "umount").DiscardUnfinished();
+        Assert.Contains("drbdadm down r0", _calls);
+        Assert.EndsWith(s_volume.UnfinishedMark, _calls[^1], StringComparison.Ordinal);
+        Assert.DoesNotMatch("/dev/sdb|/srv/up", string.Join('\n', _calls));
     }
 
     [Fact]
@@ -68,7 +106,7 @@ public sealed class VolumeTests
     {
         await Assert.ThrowsAsync<IOException>(() => Preparation(s_volume, failing).Run(hasDirectory: true, default));
         Assert.DoesNotContain(_calls, call => call.StartsWith("mv", StringComparison.Ordinal));
-        Assert.Equal("rm -f /var/lib/ha-storage/r0.img", _calls[^1]);
+        Assert.Equal(["rm -f /var/lib/ha-storage/r0.img", "rm -f /var/lib/ha-storage/r0.unfinished"], _calls[^2..]);
     }
 
     private VolumePreparation Preparation(Volume volume, string failing) => new(
@@ -76,7 +114,7 @@ public sealed class VolumeTests
         words =>
         {
             _calls.Add(string.Join(' ', words));
-            return words[0] == failing ? throw new IOException("failed") : Task.FromResult("8.4.11");
+            return words[0] == failing ? Task.FromException<string>(new IOException("failed")) : Task.FromResult("8.4.11");
         },
         (_, _) => { }, _ => { });
 }

@@ -19,7 +19,7 @@ public sealed record ImportedState(Configuration Configuration, IReadOnlyList<(C
 
     private static readonly string[] s_ownAttributes = ["#*", "shutdown", "terminate", "probe_complete"];
     private static readonly string[] s_oldOptions = ["default_*", "is_managed_default", "probe_complete"];
-    private static readonly string[] s_stateConstraints = ["cli-ban-*", "cli-prefer-*", "drbd-fence-by-handler*"];
+    private static readonly string[] s_stateConstraints = ["cli-ban-*", "cli-prefer-*", DrbdNames.BanPrefix + "*"];
 
     /// <summary>Divides a CIB.</summary>
     public static ImportedState Of(Cib cib)

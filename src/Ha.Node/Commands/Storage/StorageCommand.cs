@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Ha.Api;
+using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
@@ -69,20 +71,64 @@ internal sealed class StorageCommand
         }
     }
 
-    private static async Task<int> Prepare(Invocation call, Volume volume, CancellationToken cancel)
+    // Returns why this host must not prepare the volume, or null when it has done so.
+    private static async Task<string?> TryPrepare(
+        Invocation call, Volume volume, string self, Cib cib, CancellationToken cancel)
     {
-        var (programs, hasDirectory) = (new HostPrograms(TimeSpan.FromDays(1), default), Path.Exists(volume.Directory));
+        var (programs, host) = (new HostPrograms(TimeSpan.FromDays(1), default), new HostReader());
         Task<string> Run(string[] words) => programs.Run(
             s_programDirectories.Select(directory => $"{directory}/{words[0]}").FirstOrDefault(File.Exists) ?? words[0],
             words[1..]);
+        var preparation = new VolumePreparation(volume, Run, Write, call.Note);
+
+        // A copy can take hours, and must survive the loss of an SSH session.
+        using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel = true);
+        await using var onlyOne = TryLock($"{volume.FillPoint}.lock");
+        var problem = onlyOne is null ? $"Another command is still preparing {volume.Name}. Wait until it has ended."
+            : VolumeInspection.OfCluster(volume, self, cib, host);
+        if (problem is null && VolumeInspection.IsUnfinished(volume, host))
+        {
+            await preparation.DiscardUnfinished();
+        }
+
+        problem ??= await VolumeInspection.Problem(volume, self, host);
+        await (problem is null ? preparation.Run(Path.Exists(volume.Directory), cancel) : Task.CompletedTask);
+        return problem;
+    }
+
+    private static FileStream? TryLock(string path)
+    {
+        const int WouldBlock = 11; // EWOULDBLOCK; .NET reports the errno as the HResult.
         try
         {
-            await new VolumePreparation(volume, Run, Write, call.Note).Run(hasDirectory, cancel);
+            return new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException e) when (e.HResult == WouldBlock)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<int> Prepare(
+        Invocation call, Volume volume, string self, Cib cib, CancellationToken cancel)
+    {
+        var hasDirectory = Path.Exists(volume.Directory);
+        try
+        {
+            if (await TryPrepare(call, volume, self, cib, cancel) is { } problem)
+            {
+                return call.Fail(ExitCode.Refused, $"{problem} Nothing was changed.");
+            }
         }
         catch (IOException e)
         {
             return call.Fail(ExitCode.Failed, $"Cannot prepare the volume: {e.Message}");
         }
+
+        // The volume is complete without this record, which only guards against a second --first.
+        using var client = call.Connect();
+        var mark = new CibChange.SetAttribute(self, volume.FirstAttribute, volume.IsFirst ? "1" : null, false, "ha storage prepare");
+        await client.Post("v1/change", CibCodec.Encode(mark), ReplyJson.Default.ChangeReply, cancel);
 
         var reply = new VolumeReply(
             volume.Name, volume.Device, volume.Port, volume.IsFirst, hasDirectory ? volume.Aside : null);
@@ -130,8 +176,8 @@ internal sealed class StorageCommand
         problem ??= File.Exists(volume.Directory) ? $"{volume.Directory} is not a directory."
             : !s_programDirectories.Any(directory => File.Exists($"{directory}/drbdadm"))
                 ? "DRBD's tools are missing. Install the packages drbd-utils, resource-agents and psmisc."
-            : await VolumeInspection.Problem(volume, settings.Name, new HostReader());
-        return problem is null ? await Prepare(call, volume, cancel)
+            : null;
+        return problem is null ? await Prepare(call, volume, settings.Name, cib, cancel)
             : call.Fail(ExitCode.Refused, $"{problem} Nothing was changed.");
     }
 

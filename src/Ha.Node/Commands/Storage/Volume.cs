@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Commands.Storage;
 
@@ -35,6 +36,15 @@ internal sealed record Volume(int Number, string Directory, IReadOnlyList<(strin
     public string Backing => Disk ?? $"/dev/loop{FirstLoopDevice + Number}";
 
     public string Image => $"/var/lib/ha-storage/{Name}.img";
+
+    /// <summary>Exists from the first step of a preparation until its last.</summary>
+    public string UnfinishedMark => $"/var/lib/ha-storage/{Name}.unfinished";
+
+    /// <summary>Where the preparation mounts the volume to fill it.</summary>
+    public string FillPoint => $"/run/ha-storage-{Name}";
+
+    /// <summary>The transient attribute of the node that has prepared its half with <c>--first</c>.</summary>
+    public string FirstAttribute => DrbdNames.FirstPrefix + Name;
 
     public string ResourceFile => $"/etc/drbd.d/{Name}.res";
 

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Node.Commands.HostChecks;
 using Ha.Resources.Linux;
 
@@ -6,9 +7,32 @@ namespace Ha.Node.Commands.Storage;
 /// <summary>Finds out, without changing anything, why this host must not prepare a <see cref="Volume"/>.</summary>
 internal static class VolumeInspection
 {
+    private const string StartOver = "To prepare it again, see \"Start over on one host\" in /usr/share/doc/ha/docs/storage.md.";
+
     /// <summary>Returns the problem as whole sentences, or null.</summary>
     public static async Task<string?> Problem(Volume volume, string self, IHostReader host) =>
         OfNames(volume, self, host) ?? OfDirectory(volume, host) ?? await OfDisk(volume, host);
+
+    /// <summary>Returns why the state of the cluster forbids the preparation, or null.</summary>
+    public static string? OfCluster(Volume volume, string self, Cib cib, IHostReader host)
+    {
+        var isInUse = cib.Configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Any(one =>
+            one.Agent?.Type == DrbdNames.Agent && one.Parameters.EffectiveValue("drbd_resource") == volume.Name);
+        if (isInUse && IsUnfinished(volume, host))
+        {
+            return $"The preparation of {volume.Name} on this host did not finish, but the cluster may have used it since. {StartOver}";
+        }
+
+        var first = cib.Status.Nodes.FirstOrDefault(
+            node => node.Name != self && node.Attributes.FindFirst(volume.FirstAttribute) is not null);
+        return volume.IsFirst && first is not null
+            ? $"{first.Name} has already prepared {volume.Name} with --first, and DRBD cannot join two copies that both have content. Leave out --first here. "
+                + $"If you have removed the volume from {first.Name}, restart ha there first."
+            : null;
+    }
+
+    /// <summary>True if an earlier preparation of the volume has neither finished nor been taken back.</summary>
+    public static bool IsUnfinished(Volume volume, IHostReader host) => Exists(volume.UnfinishedMark, host);
 
     private static string? OfNames(Volume volume, string self, IHostReader host)
     {
@@ -24,7 +48,7 @@ internal static class VolumeInspection
 
         var isTaken = DrbdConfiguration.Read(host, DrbdConfiguration.DefaultPath).Has(volume.Name)
             || Exists(volume.ResourceFile, host) || Exists(volume.Device, host) || Exists(volume.Image, host);
-        return isTaken ? $"This host already has the DRBD resource {volume.Name}, or its device or file. For a further volume, give both hosts another --number." : null;
+        return isTaken ? $"This host already has the DRBD resource {volume.Name}, or its device or file. For a further volume, give both hosts another --number. {StartOver}" : null;
     }
 
     private static string? OfDirectory(Volume volume, IHostReader host)
@@ -34,6 +58,11 @@ internal static class VolumeInspection
         if (host.Resolve(directory) is var target && target != directory)
         {
             return $"{directory} is a symbolic link. Name its target, {target}.";
+        }
+
+        if (volume.IsFirst && !Exists(directory, host))
+        {
+            return $"{directory} does not exist. Correct the path, or create the directory to start with an empty volume.";
         }
 
         if (Exists(volume.Aside, host))
@@ -72,6 +101,11 @@ internal static class VolumeInspection
         if (await host.Query("lsblk", ["--noheadings", "--output", "NAME", disk], default) is not { } parts)
         {
             return $"{disk} is not a block device. To store the volume in a file, use --size instead of --disk.";
+        }
+
+        if ((await host.Query("lsblk", ["--noheadings", "--output", "MOUNTPOINT", disk], default))?.Trim() is [_, ..] used)
+        {
+            return $"{disk} is in use ({used.Split('\n')[0]}). Choose an empty disk.";
         }
 
         var found = await host.Query("wipefs", ["--noheadings", "--output", "TYPE", disk], default);

@@ -21,6 +21,9 @@ internal sealed class VolumePreparation(
         {
             await run(["modprobe", "drbd"]);
             var isDrbd9 = !(await run(["cat", "/sys/module/drbd/version"])).StartsWith('8');
+            await run(["install", "-d", "-m", "700", Path.GetDirectoryName(volume.Image)!]);
+            _undo.Push(["rm", "-f", volume.UnfinishedMark]);
+            write(volume.UnfinishedMark, "");
             await (volume.Disk is null ? AttachImage() : Task.CompletedTask);
             _undo.Push(["rm", "-f", volume.ResourceFile]);
             write(volume.ResourceFile, volume.ResourceText(isDrbd9, isManaged: false));
@@ -30,6 +33,7 @@ internal sealed class VolumePreparation(
             write(volume.ResourceFile, volume.ResourceText(isDrbd9, isManaged: true));
             await run(["drbdadm", "dump", volume.Name]);
             cancel.ThrowIfCancellationRequested();
+            await run(["rm", volume.UnfinishedMark]);
             await (hasDirectory ? run(["mv", "-T", volume.Directory, volume.Aside]) : Task.CompletedTask);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
@@ -42,10 +46,27 @@ internal sealed class VolumePreparation(
         await run(["sync"]);
     }
 
+    /// <summary>Removes what a preparation has left that was killed, or whose host lost power. A disk is not erased,
+    /// because it may have been used since.</summary>
+    public async Task DiscardUnfinished()
+    {
+        progress($"Removing the unfinished preparation of {volume.Name}. The directory is unchanged.");
+        string[][] mayNotApply =
+        [
+            ["umount", volume.FillPoint], ["rmdir", volume.FillPoint], ["drbdadm", "down", volume.Name],
+            ["systemctl", "disable", "--now", volume.Unit], ["losetup", "--detach", (volume with { Disk = null }).Backing],
+        ];
+        foreach (var words in mayNotApply)
+        {
+            await ((Task)run(words)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await run(["rm", "-f", volume.ResourceFile, volume.UnitFile, volume.Image, volume.UnfinishedMark]);
+    }
+
     // A sparse file would fail writes when its file system is full.
     private async Task AttachImage()
     {
-        await run(["install", "-d", "-m", "700", Path.GetDirectoryName(volume.Image)!]);
         _undo.Push(["rm", "-f", volume.Image]);
         await run(["fallocate", "--length", $"{volume.Bytes}", volume.Image]);
         _undo.Push(["rm", "-f", volume.UnitFile]);
@@ -58,7 +79,7 @@ internal sealed class VolumePreparation(
     // The forced promotion makes this copy the source of the first synchronization.
     private async Task Fill(bool hasDirectory)
     {
-        var (before, point) = (_undo.Count, $"/run/ha-storage-{volume.Name}");
+        var (before, point) = (_undo.Count, volume.FillPoint);
         _undo.Push(["drbdadm", "down", volume.Name]);
         await run(["drbdadm", "up", volume.Name]);
         await run(["drbdadm", "primary", "--force", volume.Name]);

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Ordering;
 using Ha.Policy.Scheduling.Placement;
@@ -56,6 +57,10 @@ internal static class PromotionCauses
         {
             null when PromotionScores.AwaitedPeer(run, instance) is { } peer => new Why(
                 Cause.NoPromotionScore, $"{peer} may still be running the primary. If you have verified that {peer} is powered off, run 'ha node confirm-off {peer}'"),
+            null when instance.Agent?.Type == DrbdNames.Agent => new Why(
+                Cause.NoPromotionScore,
+                $"DRBD on {node?.Name ?? "any node"} does not know that its data is up to date, so the agent has set no promotion score. "
+                    + "Run 'drbdadm status' on both hosts, and look for a split brain in 'dmesg'"),
             null => new Why(
                 Cause.NoPromotionScore, $"the agent has set no promotion score on {node?.Name ?? "any node"}, and an instance without a score is not promoted"),
             < 0 => new Why(
