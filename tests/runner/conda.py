@@ -47,9 +47,9 @@ LINTERS = Environment(
 # Outside the checkout, because the server runs as the user mysql, which may not read a home directory.
 MYSQL = Environment(Path("/var/cache/ha-test/mysql"), ("mysql-server=8.4.2",))
 MINIO = Environment(ARTIFACTS / "minio", ("minio-server=2025.01.20.14.49.07",))
-# The generation of RHEL 8. patchelf makes the program use these libraries.
+# The generation of RHEL 8.
 OLD_LIBRARIES = Environment(
-    ARTIFACTS / "old-libraries", ("sysroot_linux-64=2.28", "openssl=1.1.1w", "libstdcxx=16.2.0", "patchelf=0.19.2")
+    ARTIFACTS / "old-libraries", ("sysroot_linux-64=2.28", "openssl=1.1.1w", "libstdcxx=16.2.0")
 )
 # Two major versions of one build, for pg_upgrade.
 POSTGRES = tuple(
