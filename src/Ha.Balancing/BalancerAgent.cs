@@ -108,7 +108,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
     {
         if (Nftables.Program is null)
         {
-            yield return new HostFinding("HA2182", "load balancing requires the nft command, which is not installed on this host", "install the package nftables on every node");
+            yield return new HostFinding("HA2182", "load balancing requires the nft command, which is not installed on this host", $"{Nftables.HowToInstall} on every node");
         }
 
         if (BalancerParameters.Read("", parameters).Balancer is { } balancer)

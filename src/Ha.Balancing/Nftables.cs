@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Linux.Processes;
 using Ha.Resources.Linux.Rtnetlink;
 
@@ -12,9 +13,6 @@ namespace Ha.Balancing;
 /// linux/netfilter/nf_tables.h.</summary>
 internal static class Nftables
 {
-    /// <summary>The error for a host without the nft command.</summary>
-    public const string Missing = "load balancing requires the nft command; install the package nftables";
-
     private const int Subsystem = 10;
     private const int GetTable = (Subsystem << 8) | 1;
     private const int DeleteTable = (Subsystem << 8) | 2;
@@ -30,6 +28,12 @@ internal static class Nftables
 
     private static readonly string[] s_places = ["/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft"];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>How to install the nft command on this host.</summary>
+    public static string HowToInstall => Distribution.Host.Install(Distribution.Host.Packages.Nftables);
+
+    /// <summary>The error for a host without the nft command.</summary>
+    public static string Missing => $"load balancing requires the nft command; {HowToInstall}";
 
     /// <summary>The path of the nft command; null if it is not installed.</summary>
     public static string? Program => s_places.FirstOrDefault(File.Exists);

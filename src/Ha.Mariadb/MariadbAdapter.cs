@@ -219,7 +219,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
         if (status is null)
         {
-            var error = isRunning ? _server.LastError : _server.DataDirectory.ReadLastError();
+            var error = isRunning ? _server.LastError : _server.DataDirectory.ReadLastError(_server.Programs.ErrorLog);
             return view with { Problem = error, Divergence = _follower.DivergenceWhileDown(isRunning ? "" : error) };
         }
 

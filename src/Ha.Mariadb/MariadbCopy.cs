@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Ha.Databases;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Mariadb;
 
@@ -42,7 +43,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
 
     /// <summary>Returns an error message if the backup tools are not installed on this host, otherwise empty.</summary>
     public static string CheckInstalled() => Array.Find([Backup, Unpack], path => !File.Exists(path)) is { } absent
-        ? $"{absent} does not exist; install mariadb-backup" : "";
+        ? $"{absent} does not exist; {Distribution.Host.Install(Distribution.Host.Mariadb.BackupPackage!)}" : "";
 
     /// <summary>Starts sending a copy in the background if a node has requested one. Only one copy runs at a
     /// time.</summary>

@@ -229,12 +229,16 @@ internal sealed partial class MariadbDataDirectory(MariadbSettings settings, Ser
 
     /// <summary>Returns the errors that the server logged since its last start, or a pointer to its log if there are
     /// none.</summary>
-    public string ReadLastError()
+    /// <param name="errorLog">The configured error log, which the RPMs have by default; null for none. Errors from
+    /// before the server opens it are in <see cref="StartLog"/>.</param>
+    public string ReadLastError(string? errorLog)
     {
         try
         {
-            var errors = ErrorsOfLastRun(account.Impersonate(() => LogFile.LastLines(StartLog)));
-            return errors.Count > 0 ? SafeText.Of(string.Join("; ", errors)) : $"see {StartLog} or the server's error log";
+            var errors = ErrorsOfLastRun(account.Impersonate(() => LogFile.LastLines(
+                errorLog is not null && File.GetLastWriteTimeUtc(errorLog) >= File.GetLastWriteTimeUtc(StartLog)
+                    ? errorLog : StartLog)));
+            return errors.Count > 0 ? SafeText.Of(string.Join("; ", errors)) : $"see {StartLog} or {errorLog ?? "the server's error log"}";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

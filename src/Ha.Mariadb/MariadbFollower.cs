@@ -90,7 +90,7 @@ internal sealed class MariadbFollower(MariadbServer server)
         var error = await server.Programs.Start(!_truncatesBinlog, record?.Reached.Timeline ?? 0, cancel);
         if (error.Length == 0 && !await server.WaitForProcess(s_appearTimeout))
         {
-            return $"the server exited during startup: {server.DataDirectory.ReadLastError()}";
+            return $"the server exited during startup: {server.DataDirectory.ReadLastError(server.Programs.ErrorLog)}";
         }
 
         (_followed, _notAckingSerial, _isFollowing) = ("", server.Facts.Record?.Serial ?? 0, false);

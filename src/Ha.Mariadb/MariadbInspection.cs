@@ -2,6 +2,8 @@ using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 using MySqlConnector;
 
 namespace Ha.Mariadb;
@@ -45,6 +47,9 @@ public static class MariadbInspection
     /// <summary>Diagnostic code: the server rejects the agent's local login.</summary>
     public const string NoLogin = "HA2169";
 
+    /// <summary>Diagnostic code: local clients use another Unix socket than the resource.</summary>
+    public const string OtherSocket = "HA2253";
+
     /// <summary>A query for the MariaDB accounts that can connect from other hosts and ignore
     /// <c>read_only</c>.</summary>
     internal const string PrivilegedAccountsSql =
@@ -59,7 +64,11 @@ public static class MariadbInspection
 
     private const string UnitDirectory = "/etc/systemd/system";
 
-    private static readonly string[] s_units = ["mariadb.socket", "mariadb.service", "mysql.service", "mysqld.service"];
+    private static readonly string[] s_units =
+    [
+        .. DistributionTable.Mariadb.SelectMany(layout => (string?[])[layout.SocketUnit, $"{layout.Unit}.service"])
+            .OfType<string>().Distinct(),
+    ];
 
     /// <inheritdoc cref="HostInspector"/>
     public static async Task<ValueList<HostFinding>> Inspect(
@@ -73,7 +82,7 @@ public static class MariadbInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "if no server is installed on this host, install mariadb-server or mysql-server. "
+            return [new HostFinding(BadDataDirectory, error, $"if no server is installed on this host, {PackagedServer.Install(Distribution.Host)}. "
                 + "Otherwise set the resource's 'user' parameter to an existing unprivileged account")];
         }
 
@@ -98,7 +107,9 @@ public static class MariadbInspection
         }
 
         findings.AddRange(Units());
-        findings.AddRange(Address(configured));
+        var layout = PackagedServer.LayoutOf(Distribution.Host, new HostReader());
+        findings.AddRange(Address(configured, settings.ConfigFile ?? layout.Config));
+        findings.AddRange(Socket(parameters, configured, layout));
         findings.AddRange(HostFinding.OfPort(MariadbPrograms.ValueOf(configured, "port"), settings.Port));
         findings.AddRange(Options(settings, configured));
         findings.AddRange(AdoptionFindings.OfDomain(configured));
@@ -174,7 +185,8 @@ public static class MariadbInspection
 
     /// <summary>Returns findings for server options that prevent remote connections (<c>skip-networking</c>, or a
     /// loopback <c>bind-address</c>).</summary>
-    internal static IEnumerable<HostFinding> Address(IReadOnlyList<string> configured)
+    /// <param name="file">The configuration file that the fix names.</param>
+    internal static IEnumerable<HostFinding> Address(IReadOnlyList<string> configured, string file)
     {
         var address = MariadbPrograms.ValueOf(configured, "bind-address") ?? "*";
         if (MariadbPrograms.ValueOf(configured, "skip-networking") is "" or "1" or "ON")
@@ -185,9 +197,21 @@ public static class MariadbInspection
         {
             yield return new HostFinding(
                 Unreachable, $"the server listens only on {address}, so replicas and clients of the virtual IP cannot connect",
-                "set bind-address = * (Debian: /etc/mysql/mariadb.conf.d/50-server.cnf, or mysql.conf.d/mysqld.cnf), and restrict access with a firewall");
+                $"set bind-address = * in {file}, and restrict access with a firewall");
         }
     }
+
+    /// <summary>Returns a finding if the resource leaves its socket at the default, which is Debian's, although this
+    /// host's clients use another.</summary>
+    internal static IEnumerable<HostFinding> Socket(
+        ValueMap<string> parameters, IReadOnlyList<string> configured, MariadbLayout layout) =>
+        parameters.GetValueOrDefault("socket") is null or ""
+        && PackagedServer.SocketOf(layout, configured) is var socket and not MariadbSettings.DefaultSocket
+            ? [new HostFinding(
+                OtherSocket,
+                SafeText.Of($"local clients connect to {socket}, but the cluster will start the server with the socket {MariadbSettings.DefaultSocket}"),
+                SafeText.Of($"set the resource's 'socket' parameter to {socket}"))]
+            : [];
 
     private static IEnumerable<HostFinding> Units()
     {

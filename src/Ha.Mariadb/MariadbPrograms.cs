@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Ha.Databases;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Mariadb;
 
@@ -25,7 +26,7 @@ internal sealed class MariadbPrograms(
     private const int OpenFiles = 32768;
 
     private static readonly string[] s_defaultPaths =
-        ["/usr/sbin/mariadbd", "/usr/libexec/mariadbd", "/usr/sbin/mysqld", "/usr/libexec/mysqld"];
+        [.. DistributionTable.Mariadb.Select(layout => layout.Program).Distinct()];
 
     private static readonly TimeSpan s_runTimeout = TimeSpan.FromSeconds(10);
     private static readonly Dictionary<string, string> s_noEnvironment = new(StringComparer.Ordinal);
@@ -40,6 +41,10 @@ internal sealed class MariadbPrograms(
     /// not.</summary>
     public IReadOnlyList<string>? StartedWith { get; private set; }
 
+    /// <summary>The file to which <c>log-error</c> sent the messages of that server; null if it names none.</summary>
+    public string? ErrorLog => ValueOf(StartedWith ?? [], "log-error") is [_, ..] name
+        ? Path.GetFullPath(Path.HasExtension(name) ? name : $"{name}.err", settings.Data) : null;
+
     /// <summary>The path of the server binary, or null if it does not exist.</summary>
     public string? ServerPath => settings.Binary is { } named ? (File.Exists(named) ? named : null)
         : Array.Find(s_defaultPaths, File.Exists);
@@ -51,7 +56,7 @@ internal sealed class MariadbPrograms(
         if (ServerPath is not { } server)
         {
             return settings.Binary is { } named ? $"{named} does not exist; set the resource's 'binary' parameter to the path of mariadbd or mysqld"
-                : "no MariaDB or MySQL server is installed on this host; install mariadb-server or mysql-server, or set the resource's 'binary' parameter to the path of mariadbd or mysqld";
+                : $"no MariaDB or MySQL server is installed on this host; {PackagedServer.Install(Distribution.Host)}, or set the resource's 'binary' parameter to the path of mariadbd or mysqld";
         }
 
         if (_refusal is null)

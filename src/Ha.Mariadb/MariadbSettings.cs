@@ -8,6 +8,13 @@ namespace Ha.Mariadb;
 /// <summary>The parsed parameters of an <c>ha:mariadb</c> resource.</summary>
 public sealed record MariadbSettings
 {
+    /// <summary>The default of <see cref="Data"/>.</summary>
+    public const string DefaultData = "/var/lib/mysql";
+
+    /// <summary>The default of <see cref="Socket"/>. It is the same on every distribution, because the agent would lose
+    /// a running server if an upgrade changed it. <c>ha init</c> writes the host's own path.</summary>
+    public const string DefaultSocket = "/run/mysqld/mysqld.sock";
+
     /// <summary>The parameters that a running server cannot take.</summary>
     public static readonly ParameterTiming Timing =
         new(AfterStop: ["datadir", "user", "port", "socket"], AtStart: ["binary", "config", "tls_ca"]);
@@ -19,12 +26,12 @@ public sealed record MariadbSettings
         ShortDescription = "MariaDB or MySQL with semi-synchronous replication, as a promotable clone",
         Parameters = CommonParameters.With(
         [
-            new AgentParameter { Name = "datadir", Default = "/var/lib/mysql", IsUnique = true, ShortDescription = "The data directory" },
+            new AgentParameter { Name = "datadir", Default = DefaultData, IsUnique = true, ShortDescription = "The data directory" },
             new AgentParameter { Name = "binary", ShortDescription = "The path of mariadbd or mysqld. Defaults to the path in the distribution's package" },
             new AgentParameter { Name = "config", ShortDescription = "The path of a configuration file that the server reads instead of its default configuration files" },
             new AgentParameter { Name = "user", Default = "mysql", ShortDescription = "The system account that runs the server. The resource agent logs in as the database user of the same name" },
             new AgentParameter { Name = "port", Type = "integer", Default = "3306", ShortDescription = "The server's port" },
-            new AgentParameter { Name = "socket", Default = "/run/mysqld/mysqld.sock", ShortDescription = "The server's Unix socket" },
+            new AgentParameter { Name = "socket", Default = DefaultSocket, ShortDescription = "The server's Unix socket" },
             new AgentParameter { Name = "replication_user", Default = "replicator", ShortDescription = "The user that replicas connect as" },
             new AgentParameter { Name = "replication_password", IsPrivate = true, ShortDescription = "The password with which replicas log in to the primary" },
             new AgentParameter

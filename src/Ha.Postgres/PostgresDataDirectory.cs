@@ -71,7 +71,7 @@ internal sealed class PostgresDataDirectory(PostgresSettings settings, ServerAcc
     });
 
     /// <summary>The directory of the PostgreSQL binaries for this data's version.</summary>
-    public string BinDirectory => settings.BinDirectory ?? PostgresVersions.BinDirectoryOf(Version);
+    public string BinDirectory => settings.BinDirectory ?? PackagedServers.OfHost.BinDirectoryOf(Version);
 
     /// <summary>Reads the control file. Returns null and an error message if it cannot be read.</summary>
     public (ControlFile? Control, string Error) Control()

@@ -50,7 +50,8 @@ public static class PostgresHostInspection
         var (account, error) = ServerAccount.Find(settings.User);
         if (account is null)
         {
-            return [new HostFinding(BadDataDirectory, error, "set the resource's 'user' parameter to the account that runs PostgreSQL, usually postgres. Installing PostgreSQL creates that account")];
+            return [new HostFinding(BadDataDirectory, error, "set the resource's 'user' parameter to the account that runs PostgreSQL, usually postgres. "
+                + $"Installing PostgreSQL ({PackagedServers.OfHost.PackagesOf(null)}) creates that account")];
         }
 
         if (!StatWithTimeout.Try(settings.Data, () => Directory.Exists(settings.Data), out _))
@@ -65,9 +66,9 @@ public static class PostgresHostInspection
             findings.AddRange(CheckPermissions(settings, account));
             findings.AddRange(await Version(dataDirectory, settings, account, cancel));
             findings.AddRange(Locks(settings, account));
-            findings.AddRange(account.Impersonate(() => ConfigFile(settings, new PackagedServers())));
+            findings.AddRange(account.Impersonate(() => ConfigFile(settings, PackagedServers.OfHost)));
             findings.AddRange(Patroni(EnabledUnits));
-            findings.AddRange(OwnUnits(EnabledUnits, settings.ConfigFile));
+            findings.AddRange(OwnUnits(EnabledUnits, settings, PackagedServers.OfHost));
             settings = dataDirectory.RemoteSettings;
             var file = settings.ConfigFile ?? Path.Combine(settings.Data, "postgresql.conf");
             findings.AddRange(HostFinding.OfPort(account.Impersonate(() => ConfiguredPort(file)), settings.Port));
@@ -147,17 +148,24 @@ public static class PostgresHostInspection
                 $"if Patroni manages this database, pause Patroni, and run 'systemctl disable --now {unit}' and 'systemctl mask {unit}'"));
 
     /// <summary>Returns a finding for each unit of the distribution that starts PostgreSQL at boot.</summary>
-    public static IEnumerable<HostFinding> OwnUnits(string directory, string? config)
+    internal static IEnumerable<HostFinding> OwnUnits(
+        string directory, PostgresSettings settings, PackagedServers packaged)
     {
-        // Debian's unit starts only the clusters whose start.conf says "auto".
-        var start = Path.Combine(Path.GetDirectoryName(config) ?? "/", "start.conf");
-        var isAutomatic = config is null
-            || (File.Exists(start) && File.ReadLines(start).Any(line => line.Trim() == "auto"));
-        return !isAutomatic || !Directory.Exists(directory) ? []
-            : Directory.GetFileSystemEntries(directory, config is null ? "postgresql-*.service" : "postgresql.service")
-                .Select(path => SafeText.Of(Path.GetFileName(path))).Select(unit => new HostFinding(
-                    OtherStarter, $"systemd starts {unit} at boot, so a former primary could accept writes outside the cluster's control",
-                    $"run 'systemctl disable {unit}'"));
+        if (!Directory.Exists(directory))
+        {
+            return [];
+        }
+
+        // An administrator's own units for PGDG's packages are usually named like the packaged one.
+        string[] patterns =
+        [
+            .. packaged.UnitsOf(settings.Data, settings.ConfigFile).Select(unit => $"{unit}.service"),
+            .. settings.ConfigFile is null ? (string[])["postgresql-*.service"] : [],
+        ];
+        return patterns.SelectMany(pattern => Directory.GetFileSystemEntries(directory, pattern)).Distinct()
+            .Select(path => SafeText.Of(Path.GetFileName(path))).Select(unit => new HostFinding(
+                OtherStarter, $"systemd starts {unit} at boot, so a former primary could accept writes outside the cluster's control",
+                $"run 'systemctl disable {unit}'"));
     }
 
     /// <summary>Returns a finding if the server would not find its configuration, or would open other data.</summary>
@@ -193,14 +201,15 @@ public static class PostgresHostInspection
         var program = Path.Combine(dataDirectory.BinDirectory, "postgres");
         if (!File.Exists(program))
         {
+            var packages = PackagedServers.OfHost.PackagesOf(dataDirectory.Version);
             return
             [
                 new HostFinding(
                     OtherVersion,
                     dataDirectory.HasData ? $"the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, but {program} does not exist"
                         : $"PostgreSQL is not installed in {dataDirectory.BinDirectory}",
-                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version}, set the resource's 'bindir' parameter to the directory of its binaries, or upgrade the data with pg_upgrade"
-                        : "install PostgreSQL, or set the resource's 'bindir' parameter to the directory of its binaries"),
+                    dataDirectory.HasData ? $"install PostgreSQL {dataDirectory.Version} ({packages}), set the resource's 'bindir' parameter to the directory of its binaries, or upgrade the data with pg_upgrade"
+                        : $"install PostgreSQL ({packages}), or set the resource's 'bindir' parameter to the directory of its binaries"),
             ];
         }
 
@@ -265,7 +274,7 @@ public static class PostgresHostInspection
                 StaleLock,
                 string.Create(CultureInfo.InvariantCulture,
                     $"another server (process {holder}) is using port {settings.Port} on this host, so this resource's server cannot start"),
-                "stop and disable the other PostgreSQL server with 'systemctl disable --now postgresql', or set the resource's 'port' parameter to a free port");
+                $"stop and disable the other PostgreSQL server with 'systemctl disable --now {PackagedServers.OfHost.LayoutOf(settings.Data).Unit}', or set the resource's 'port' parameter to a free port");
         }
     }
 }

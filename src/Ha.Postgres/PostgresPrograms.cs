@@ -38,7 +38,9 @@ internal sealed class PostgresPrograms(
             .FirstOrDefault(name => !File.Exists(Path.Combine(dataDirectory.BinDirectory, name)));
         return absent is null ? ""
             : $"{Path.Combine(dataDirectory.BinDirectory, absent)} does not exist" + (dataDirectory.HasData
-                ? $"; the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, so install that version or set the parameter bindir to the directory of its binaries" : "");
+                ? $"; the data in {settings.Data} is from PostgreSQL {dataDirectory.Version}, "
+                    + $"so install that version ({PackagedServers.OfHost.PackagesOf(dataDirectory.Version)}) or set the parameter bindir to the directory of its binaries"
+                : $"; install PostgreSQL ({PackagedServers.OfHost.PackagesOf(null)})");
     }
 
     /// <summary>Returns an error if the configuration file sets another data directory, otherwise empty. That setting

@@ -29,7 +29,7 @@ public sealed record PostgresSettings
         Parameters = CommonParameters.With(
         [
             new AgentParameter { Name = "pgdata", IsRequired = true, IsUnique = true, ShortDescription = "The data directory" },
-            new AgentParameter { Name = "bindir", ShortDescription = "The directory of the PostgreSQL binaries, if it is not the Debian or Red Hat default" },
+            new AgentParameter { Name = "bindir", ShortDescription = "The directory of the PostgreSQL binaries, if it is not that of a distribution's or PGDG's package" },
             new AgentParameter { Name = "config", ShortDescription = "The path of postgresql.conf, if it is not in the data directory" },
             new AgentParameter { Name = "user", Default = "postgres", ShortDescription = "The system account that runs the server, which is also the database superuser" },
             new AgentParameter { Name = "port", Type = "integer", Default = "5432", ShortDescription = "The server's port" },

@@ -52,17 +52,4 @@ public static class PostgresVersions
 
     /// <summary>True if this version needs its <c>stats_temp_directory</c> to exist.</summary>
     public static bool NeedsStatsDirectory(int major) => major <= LastWithStatsDirectory;
-
-    /// <summary>Returns the binary directory for a major version, searching the locations of Debian's packages, the
-    /// PGDG RPMs and Red Hat's own packages. If the version is null, uses the newest one installed.</summary>
-    public static string BinDirectoryOf(int? major)
-    {
-        int[] versions = major is { } known ? [known] : [.. Enumerable.Range(Oldest, Newest - Oldest + 1).Reverse()];
-        var folders = versions
-            .SelectMany(version => new[] { Debian(version), $"/usr/pgsql-{version}/bin" })
-            .Append("/usr/bin");
-        return folders.FirstOrDefault(folder => File.Exists(Path.Combine(folder, "postgres"))) ?? Debian(versions[0]);
-    }
-
-    private static string Debian(int version) => $"/usr/lib/postgresql/{version}/bin";
 }

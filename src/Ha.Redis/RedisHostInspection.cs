@@ -5,6 +5,7 @@ using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Redis;
 
@@ -59,7 +60,7 @@ public static class RedisHostInspection
             [
                 new HostFinding(
                     NoServer, account is null ? error : $"{settings.Program} does not exist",
-                    "install redis-server or valkey-server on this host, or set the resource parameters 'program' and 'user' to the server's binary and account"),
+                    $"{PackagedRedis.Install(Distribution.Host)} on this host, or set the resource parameters 'program' and 'user' to the server's binary and account"),
             ];
         }
 
@@ -207,7 +208,8 @@ public static class RedisHostInspection
 
     private static IEnumerable<HostFinding> CheckUnits(RedisSettings settings)
     {
-        string[] units = [$"{settings.Kind}-server.service", $"{settings.Kind}.service", $"{settings.Kind}-sentinel.service"];
+        var units = DistributionTable.Redis.Where(layout => layout.Kind == settings.Kind).Select(layout => layout.Unit)
+            .Append($"{settings.Kind}-sentinel").Distinct().Select(name => $"{name}.service");
         return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>
             new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable {unit}' and 'systemctl mask {unit}'. Neither command stops a running server"));
     }

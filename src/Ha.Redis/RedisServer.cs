@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Ha.Databases;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Redis;
@@ -91,7 +92,7 @@ internal sealed class RedisServer : DatabaseServer
     /// <summary>Returns an error message if the server binary or its configuration file does not exist, otherwise
     /// empty.</summary>
     public string CheckInstalled() => !File.Exists(Settings.Program)
-        ? $"{Settings.Program} does not exist; install redis-server or valkey-server, or set the resource parameter 'program' to the path of the server binary"
+        ? $"{Settings.Program} does not exist; {PackagedRedis.Install(Distribution.Host)}, or set the resource parameter 'program' to the path of the server binary"
         : !File.Exists(Settings.ConfigFile) ? $"{Settings.ConfigFile} does not exist; set the resource parameter 'config' to the path of the Redis configuration file" : "";
 
     /// <summary>Starts the server as a disconnected replica that rejects writes. It daemonizes so that it survives a

@@ -70,9 +70,6 @@ public sealed record RedisSettings
         ],
     };
 
-    private static readonly string[] s_programs =
-        ["/usr/bin/redis-server", "/usr/bin/valkey-server", "/usr/local/bin/redis-server", "/usr/local/bin/valkey-server"];
-
     /// <summary>The path of the server binary.</summary>
     public required string Program { get; init; }
 
@@ -154,15 +151,14 @@ public sealed record RedisSettings
             Refuse("when_alone", "wait or go-on");
         }
 
-        var program = Path("program", s_programs.FirstOrDefault(File.Exists) ?? s_programs[0]);
-        var kind = System.IO.Path.GetFileName(program).Contains("valkey", StringComparison.Ordinal) ? "valkey" : "redis";
-        string[] configs = [$"/etc/{kind}/{kind}.conf", $"/etc/{kind}.conf"];
+        var program = Path("program", PackagedRedis.DefaultProgram(File.Exists));
+        var kind = PackagedRedis.KindOf(program);
         var settings = new RedisSettings
         {
             Program = program,
             Kind = kind,
-            ConfigFile = Path("config", configs.FirstOrDefault(File.Exists) ?? configs[0]),
-            Data = Path("datadir", $"/var/lib/{kind}").TrimEnd('/'),
+            ConfigFile = Path("config", PackagedRedis.DefaultConfig(kind, File.Exists)),
+            Data = Path("datadir", PackagedRedis.DefaultData(kind)).TrimEnd('/'),
             User = Value("user") ?? kind,
             Port = Number("port", "6379", 65535, "1 to 65535"),
             Password = Value("password"),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Redis;
 
@@ -10,7 +11,8 @@ internal static partial class RedisUnit
     /// <summary>Returns a warning if systemd would restart the server with this process ID, otherwise empty.</summary>
     public static string Warning(RedisSettings settings, int process, RedisStatus status) =>
         (NameIn(File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/cgroup")))
-            ?? (status.IsSupervised ? $"{settings.Kind}-server.service" : null)) is { } unit && !IsMasked(unit)
+            ?? (status.IsSupervised ? $"{Distribution.Host.Redis.First(one => one.Kind == settings.Kind).Unit}.service" : null))
+            is { } unit && !IsMasked(unit)
             ? $"systemd supervises the server as {unit}, and can restart it after the cluster has stopped it. Run 'systemctl mask {unit}', which does not stop the server"
             : "";
 

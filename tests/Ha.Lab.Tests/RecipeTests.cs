@@ -9,6 +9,9 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/manual")]
     public void An_application_is_checked_moved_and_deployed() => ManualTests.Play("application");
 
+    [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/databases")]
+    public void Each_database_is_adopted_and_fails_over_in_the_layout_of_RHEL() => ManualTests.Play("rhel");
+
     [Fact, Requires(Need.Lab, Need.ProductionHosts), Trait("Tier", "full/databases")]
     public void PostgreSQL_keeps_its_backups_consumers_and_second_site() => ManualTests.Play("production");
 

@@ -12,8 +12,9 @@ public static class AgentMetadataChecks
     /// <param name="primitive">The resource or fence device.</param>
     /// <param name="metadata">The agent's metadata; null if the agent is not installed on this host.</param>
     /// <param name="elsewhere">The nodes that are known to have the agent.</param>
+    /// <param name="install">How to install the agent on this host; null if that is unknown.</param>
     public static IReadOnlyList<Diagnostic> Check(
-        Primitive primitive, AgentMetadata? metadata, ValueList<string> elsewhere = default)
+        Primitive primitive, AgentMetadata? metadata, ValueList<string> elsewhere = default, string? install = null)
     {
         var diagnostics = new DiagnosticList();
         if (metadata is null)
@@ -22,7 +23,7 @@ public static class AgentMetadataChecks
             diagnostics.Warning(
                 "HA2120", PlaceOf(primitive.Origin),
                 $"'{primitive.Id}': its agent {primitive.Agent} is not installed on this host{where}",
-                "install the agent on every node that may run the resource; ignore this warning if this host will never run it");
+                $"{install ?? "install the agent"} on every node that may run the resource; ignore this warning if this host will never run it");
             return diagnostics.Items;
         }
 

@@ -8,6 +8,7 @@ using Ha.InformationBase.Readiness;
 using Ha.Node.Hosts;
 using Ha.Resources.Agents;
 using Ha.Resources.Checks;
+using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Node.ClusterTests;
@@ -53,7 +54,8 @@ internal sealed class HostFaults(
         if (peers is [] || CommandFiles.InSearchPath("nft") is not { } nft)
         {
             return Task.FromResult(new TestOutcome(
-                Skipped: "It needs the nft command, and cluster addresses that are given as IP addresses."));
+                Skipped: peers is [] ? "It needs cluster addresses that are given as IP addresses."
+                    : $"It needs the nft command. To install it, {Distribution.Host.Install(Distribution.Host.Packages.Nftables)}."));
         }
 
         var rules = string.Concat(peers.GroupBy(address => address.AddressFamily).Select(family =>

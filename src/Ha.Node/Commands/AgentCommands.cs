@@ -7,6 +7,7 @@ using Ha.InformationBase.Model;
 using Ha.Node.Commands.Recipes;
 using Ha.Node.Settings;
 using Ha.Resources.Agents.Metadata;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Node.Commands;
 
@@ -58,11 +59,20 @@ internal static class AgentCommands
             call.Print(new AgentsReply(listed), SetupJson.Default.AgentsReply, reply =>
                 string.Concat(reply.Agents.Select(one => $"{one.Name,-32} {one.Description}".TrimEnd() + "\n")));
             call.Note(listed.Count == 0
-                ? "No installed agent matches. Most agents are in the packages resource-agents and fence-agents."
+                ? $"No installed agent matches. {HowToInstall(Distribution.Host, part ?? "")}"
                 : "Run 'ha agent describe AGENT' for parameters and an example. Any systemd unit can be used as systemd:UNIT.");
             return ExitCode.Ok;
         });
         return command;
+    }
+
+    private static string HowToInstall(Distribution host, string name)
+    {
+        static AgentName Fence(string type) => new(AgentName.FencingClass, null, type);
+        var agent = AgentName.TryParse(name, out var written) ? written! : Fence(name);
+        return host.InstallAgent(agent) is { } install ? $"To install its package, {install}."
+            : $"For most OCF agents, {host.Install(host.Packages.ResourceAgents)}. "
+                + $"For a fence agent such as fence_ipmilan, {host.InstallAgent(Fence("fence_ipmilan"))}.";
     }
 
     private static Command Describe()
@@ -110,7 +120,8 @@ internal static class AgentCommands
                 var meant = name.Length > UserText.MaxNameLength ? "" : Suggestion.For(name, installed.Select(NameOf));
                 return call.Fail(
                     ExitCode.NoSuchObject,
-                    $"The agent '{UserText.Printable(name)}' is not installed on this host{(meant.Length > 0 ? $" ({meant})" : "")}. Run 'ha agent list' to see the installed agents.");
+                    $"The agent '{UserText.Printable(name)}' is not installed on this host{(meant.Length > 0 ? $" ({meant})" : "")}. Run 'ha agent list' to see the installed agents. "
+                        + HowToInstall(Distribution.Host, name));
         }
     }
 

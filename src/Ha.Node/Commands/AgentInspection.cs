@@ -10,6 +10,7 @@ using Ha.Node.WitnessStore;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.Commands;
@@ -208,7 +209,8 @@ internal static class AgentInspection
                     "HA2127", at, $"the parameters of '{primitive.Id}' cannot be checked: {unreadable.Reason}");
                 return diagnostics.Items;
             default:
-                return AgentMetadataChecks.Check(primitive, null);
+                var install = primitive.Agent is { } agent ? Distribution.Host.InstallAgent(agent) : null;
+                return AgentMetadataChecks.Check(primitive, null, install: install);
         }
     }
 

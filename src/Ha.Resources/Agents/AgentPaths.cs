@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Resources.Agents;
@@ -19,11 +20,11 @@ internal static partial class AgentPaths
     private const UnixFileMode OthersMayWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
     /// <summary>Returns the agent's path, or an error message and an OCF exit code.</summary>
-    /// <param name="directory">The directory that holds the agents of this class.</param>
-    /// <param name="names">The provider and the type, or only the type.</param>
-    public static (string Path, string Error, int ExitCode) Find(string directory, params ReadOnlySpan<string> names)
+    /// <param name="directory">The OCF root, or the directory that holds the agents of another class.</param>
+    public static (string Path, string Error, int ExitCode) Find(string directory, AgentName agent)
     {
         var path = directory;
+        string[] names = agent.Class == "ocf" ? ["resource.d", agent.Provider ?? "heartbeat", agent.Type] : [agent.Type];
         foreach (var name in names)
         {
             if (!SafeName().IsMatch(name))
@@ -34,16 +35,17 @@ internal static partial class AgentPaths
             path = System.IO.Path.Combine(path, name);
         }
 
-        return StatWithTimeout.Try(path, () => CheckFile(path), out var seen, threads: BlockingThreadPool.OfAgents)
+        return StatWithTimeout.Try(
+            path, () => CheckFile(path, agent), out var seen, threads: BlockingThreadPool.OfAgents)
             ? seen : ("", $"{path} {StatWithTimeout.NoAnswer}", 1);
     }
 
-    private static (string Path, string Error, int ExitCode) CheckFile(string path)
+    private static (string Path, string Error, int ExitCode) CheckFile(string path, AgentName agent)
     {
         if (!File.Exists(path))
         {
             return Directory.Exists(path) ? ("", $"{path} is a directory, not an agent", 5)
-                : ("", $"{path} does not exist; install the package that provides this agent", 5);
+                : ("", $"{path} does not exist; {Distribution.Host.InstallAgent(agent) ?? "install the package that provides this agent"}", 5);
         }
 
         var mode = File.GetUnixFileMode(path);

@@ -94,7 +94,7 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
 
     private async Task<FenceResult> Call(FenceRequest request, Capabilities? known, CancellationToken cancel)
     {
-        var (path, error, _) = AgentPaths.Find(directory, request.Agent.Type);
+        var (path, error, _) = AgentPaths.Find(directory, request.Agent);
         if (error.Length > 0)
         {
             return new FenceResult(false, error, "", TimeSpan.Zero);

@@ -53,7 +53,7 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
         {
             { Class: "ha" } => builtIn.Observe(primitive, configuration),
             { Class: "ocf" } agent => OfOcf(agent, primitive, configuration),
-            { Class: "lsb" or "service" } agent when AgentPaths.Find(initDirectory, agent.Type).Error is var error
+            { Class: "lsb" or "service" } agent when AgentPaths.Find(initDirectory, agent).Error is var error
                 && (error.Length == 0 || agent.Class == "lsb") => new(OfProblem(error)),
             _ => await OfUnit(primitive, configuration, IsLocal),
         };
@@ -106,7 +106,7 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
         }
 
         return _installed[agent] = new Installed(
-            AgentPaths.Find(Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type).Error,
+            AgentPaths.Find(ocfRoot, agent).Error,
             $"{AgentPaths.SearchPath.Split(':').Max(Directory.GetLastWriteTimeUtc).Ticks}",
             TimeProvider.System.GetTimestamp());
     }

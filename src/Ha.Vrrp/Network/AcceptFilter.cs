@@ -43,7 +43,7 @@ internal sealed class AcceptFilter(ResolvedVrrpConfig config)
         }
 
         var program = Nftables.Program
-            ?? throw new LinkException("The setting accept = false requires the nft command. Install nftables.");
+            ?? throw new LinkException($"The setting accept = false requires the nft command. To install it, {Nftables.HowToInstall}.");
         var end = ChildProcess.Run(
             program, [program, "-f", "-"], new Dictionary<string, string>(), rules, s_timeout, CancellationToken.None)
             .GetAwaiter().GetResult();

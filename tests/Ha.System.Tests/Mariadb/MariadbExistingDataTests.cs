@@ -314,6 +314,17 @@ public sealed class MariadbExistingDataTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task The_cause_of_a_failed_start_is_read_from_the_configured_error_log()
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        File.AppendAllText(farm.DataOf("n2") + ".cnf", "log_error = own\nno_such_option = 1\n");
+        await farm.Done("n1", "promote");
+        await farm.Until("a failure", async () => await farm.Order("n2", "monitor") is (1, var reason, _) && reason.Contains("no_such_option", StringComparison.Ordinal));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_replica_with_a_binlog_filter_of_its_own_is_not_ready()
     {
         using var farm = await MariadbFarm.Make("n1", "n2");

@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Cli.Commands.Procedures;
 
@@ -21,8 +22,8 @@ internal static class DatabaseUnits
             [.., "pgsql", var version, _] => [$"postgresql-{version}"],
             _ => ["postgresql", "postgresql@"],
         },
-        { Class: "ha", Type: "mariadb" } => ["mariadb", "mysql", "mysqld"],
-        { Class: "ha", Type: "redis" } => ["redis-server", "redis", "valkey-server", "valkey"],
+        { Class: "ha", Type: "mariadb" } => [.. DistributionTable.Mariadb.Select(layout => layout.Unit)],
+        { Class: "ha", Type: "redis" } => [.. DistributionTable.Redis.Select(layout => layout.Unit)],
         _ => [],
     };
 }

@@ -8,6 +8,7 @@ using Ha.Api.Replies;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Cli.Commands.Procedures;
 
@@ -38,13 +39,13 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
             if (parsed.GetValue(unlock) == (program.Length > 0 || parsed.GetValue(reboot)))
             {
                 return call.Fail(ExitCode.Usage, parsed.GetValue(unlock) ? "--unlock cannot be combined with a command to run or with --reboot."
-                    : "Specify a command to run (as in 'ha node patch -- apt-get -y upgrade'), the option --reboot, or both.");
+                    : $"Specify a command to run (as in 'ha node patch -- {Distribution.Host.UpgradeCommand}'), the option --reboot, or both.");
             }
 
             if (program is [var name, ..] && !Exists(name))
             {
                 return call.Fail(ExitCode.Usage, $"The program '{name}' was not found, so nothing was changed. "
-                    + "'ha node patch' always patches the host on which it runs, and takes no node name. Example: ha node patch -- apt-get -y upgrade");
+                    + $"'ha node patch' always patches the host on which it runs, and takes no node name. Example: ha node patch -- {Distribution.Host.UpgradeCommand}");
             }
 
             using var client = call.Connect();

@@ -1,4 +1,5 @@
 using Ha.Api;
+using Ha.Resources.Linux.Distributions;
 using Ha.Vrrp.Capture;
 using SharpPcap;
 using SharpPcap.LibPcap;
@@ -109,7 +110,7 @@ internal sealed class CaptureSource : IDisposable
         }
         catch (DllNotFoundException)
         {
-            error = "This command requires libpcap. Install it, for example with 'apt install libpcap0.8'.";
+            error = $"This command requires libpcap. To install it, {Distribution.Host.Install(Distribution.Host.Packages.Libpcap)}.";
         }
         catch (Exception e) when (e is PcapException or InvalidOperationException)
         {

@@ -1,6 +1,7 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Node.Commands.HostChecks;
 
@@ -14,7 +15,7 @@ internal static class NfsInspection
         ValueMap<string> parameters, IHostReader host, CancellationToken cancel)
     {
         if (parameters.GetValueOrDefault("nfs_shared_infodir") is null or ""
-            || !host.List("/etc/init.d").Contains("nfs-kernel-server"))
+            || !host.List("/etc/init.d").Contains(DistributionTable.Debian12.NfsInitScript))
         {
             return [];
         }

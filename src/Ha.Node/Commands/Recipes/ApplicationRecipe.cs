@@ -15,7 +15,7 @@ internal static class ApplicationRecipe
     public static string Of(RecipeRequest request, RecipeDraft draft)
     {
         var (storage, database) = (StorageRecipes.Of(StorageOf(request), draft), Part(request, "postgresql", false));
-        draft.Steps.AddRange(RecipeFile.Steps(database));
+        draft.Steps.AddRange(RecipeSteps.Of(database));
         draft.Steps.Add("Let the application connect to PostgreSQL at localhost, because it always runs on the primary's node.");
         return $$"""
             {{storage}}

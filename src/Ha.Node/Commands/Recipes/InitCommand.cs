@@ -10,7 +10,6 @@ using Ha.InformationBase.Model;
 using Ha.Node.Commands.HostChecks;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
-using Ha.Postgres;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Agents.Vip.Provider;
 using Ha.Resources.Linux;
@@ -114,7 +113,8 @@ internal sealed class InitCommand
             return code;
         }
 
-        var request = WithDrbdDevice(RequestOf(parsed, recipe, cib, settings));
+        var request = await RecipeDatabases.Complete(
+            WithDrbdDevice(RequestOf(parsed, recipe, cib, settings)), new HostReader(), cancel);
         if (Mistake(parsed, request) is { } mistake)
         {
             return call.Fail(ExitCode.Usage, mistake);
@@ -137,7 +137,6 @@ internal sealed class InitCommand
         var listed = members is null ? configured : [];
         var names = members?.Members.Select(member => member.Name)
             ?? (listed.Count > 0 ? listed.Select(node => node.Name) : cib.Status.Nodes.Select(node => node.Name));
-        var given = Parameters(parsed, _parameters);
         return new RecipeRequest(
             recipe, cib.Configuration.ClusterName is { Length: > 0 } name ? name : recipe.Name,
             [.. names.Except(Witnesses.Of(cib.Configuration))])
@@ -152,8 +151,7 @@ internal sealed class InitCommand
             HttpPath = parsed.GetValue(_http),
             AddedName = !parsed.GetValue(_add) ? null
                 : parsed.GetValue(_name) ?? parsed.GetValue(_unit)?.Split('.')[0].Replace('@', '-') ?? recipe.Name,
-            Parameters = recipe.Name is "postgresql" or ApplicationRecipe.Name
-                ? WithPostgresPaths(given, new PackagedServers()) : given,
+            Parameters = Parameters(parsed, _parameters),
             Store = parsed.GetValue(_store),
             Fence = parsed.GetValue(_fence),
             FenceParameters = Parameters(parsed, _fenceParameters),
@@ -168,21 +166,6 @@ internal sealed class InitCommand
 
     private static List<RecipeParameter> Parameters(ParseResult parsed, Option<string[]> option) =>
         [.. (parsed.GetValue(option) ?? []).Select(RecipeParameter.Parse).OfType<RecipeParameter>()];
-
-    /// <summary>Adds the paths and the port of this host's server, as far as they were not given.</summary>
-    internal static List<RecipeParameter> WithPostgresPaths(List<RecipeParameter> given, PackagedServers servers)
-    {
-        string? Given(string name) => given.FindLast(one => one.Name == name)?.Value;
-        var (data, config) = servers.Complete(Given("pgdata"), Given("config"));
-        var port = PackagedServers.Setting(config ?? $"{data}/{PackagedServers.ConfigName}", "port");
-        (string Name, string? Value)[] found = [("pgdata", data), ("config", config), ("port", port is "5432" ? null : port)];
-        return
-        [
-            .. found.Where(one => one.Value is not null && Given(one.Name) is null)
-                .Select(one => new RecipeParameter(null, one.Name, one.Value!)),
-            .. given,
-        ];
-    }
 
     private string? Mistake(ParseResult parsed, RecipeRequest request)
     {

@@ -1,3 +1,4 @@
+using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Watchdog;
 
 namespace Ha.Node.Commands.Recipes;
@@ -7,68 +8,26 @@ namespace Ha.Node.Commands.Recipes;
 /// <param name="Name">The name on the command line.</param>
 /// <param name="Summary">What the configuration runs.</param>
 /// <param name="Test">The arguments of <c>ha test failover</c>, with ADDRESS for the virtual IP.</param>
-/// <param name="Steps">What the administrator must prepare on the hosts, with UNIT for the systemd unit.</param>
-internal sealed record Recipe(string Name, string Summary, string Test, string[] Steps)
+internal sealed record Recipe(string Name, string Summary, string Test)
 {
     /// <summary>Where the package installs the guides.</summary>
     public const string Manual = "/usr/share/doc/ha/docs";
 
     public static IReadOnlyList<Recipe> All { get; } =
     [
-        new(
-            "service", "A virtual IP and a systemd service that run together on one node", "ADDRESS --kind tcp --port PORT",
-            [
-                "On every node, install UNIT and run 'systemctl disable --now UNIT', so that only the cluster starts it.",
-                $"If UNIT stores uploads or other data, put them on replicated or shared storage, because the cluster copies no files; see {Manual}/applications.md.",
-            ]),
-        new(
-            "haproxy", "HAProxy on every node, and a virtual IP on a node where HAProxy is running", "ADDRESS --kind tcp --port PORT",
-            [
-                "On every node, install haproxy and run 'systemctl disable --now UNIT', so that only the cluster starts it.",
-                "Use the same /etc/haproxy/haproxy.cfg on every node. Bind to all addresses ('bind :80'), because only one node has the virtual IP.",
-            ]),
-        new(
-            "postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER",
-            [
-                "On every node, install PostgreSQL and run 'systemctl disable --now postgresql', so that only the cluster starts it.",
-                "Choose the node whose PostgreSQL data the cluster starts with (the first primary). On that node, create the role 'replicator' with the replication password (the one that you give to 'ha secret set'). "
-                    + $"Grant the role EXECUTE on the functions listed in {Manual}/postgresql.md.",
-                "On every node, set listen_addresses = '*' in postgresql.conf, and allow 'replicator' from all nodes in pg_hba.conf, for the databases 'all' and 'replication'.",
-                "On every node except the one that you chose as the first primary, move everything out of PostgreSQL's data directory (pgdata in the generated file). "
-                    + "The cluster fills that directory with a copy of the primary's data.",
-            ]),
-        new(
-            "mariadb", "MariaDB with semi-synchronous replicas, and a virtual IP on the primary", "ADDRESS --kind mariadb --user USER",
-            [
-                "On every node, install mariadb-server and mariadb-backup, and run 'systemctl disable --now mariadb.socket mariadb', so that only the cluster starts it.",
-                "On every node, set 'bind-address = *' in MariaDB's configuration (/etc/mysql/mariadb.conf.d/50-server.cnf on Debian).",
-            ]),
-        new(
-            "redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis",
-            [
-                "On every node, install Redis and disable its unit ('systemctl disable --now redis-server' on Debian), so that only the cluster starts it. "
-                    + $"If a Redis primary is already running and the cluster is to take it over, follow {Manual}/redis.md instead.",
-                "On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass PASSWORD' in redis.conf. PASSWORD must be the Redis password that you give to 'ha secret set'.",
-            ]),
-        new(
-            "container", "A virtual IP and a Podman container that run together on one node", "ADDRESS --kind tcp --port PORT",
-            [
-                $"On every node, install Podman 4.4 or later, and describe the container in /etc/containers/systemd/UNIT.container, without an [Install] section. {Manual}/containers-and-vms.md has an example.",
-                "On every node, run 'systemctl daemon-reload', and download the container's image with 'podman pull', so that a failover does not wait for the download.",
-            ]),
-        new(
-            "vm", "A libvirt virtual machine that the cluster runs and moves by live migration", "GUEST-ADDRESS --kind tcp --port PORT",
-            [
-                "On every node, install libvirt, QEMU, resource-agents and libxml2-utils, and run 'systemctl disable libvirt-guests', so that only the cluster starts and stops the guest.",
-                "Put the guest's disks on storage that all nodes share, and copy its XML file to every node. Run 'virsh autostart --disable GUEST' where the guest is defined.",
-                $"Allow root on every node to connect to libvirt on the other nodes by their node names; see {Manual}/containers-and-vms.md.",
-            ]),
+        new("service", "A virtual IP and a systemd service that run together on one node", "ADDRESS --kind tcp --port PORT"),
+        new("haproxy", "HAProxy on every node, and a virtual IP on a node where HAProxy is running", "ADDRESS --kind tcp --port PORT"),
+        new("postgresql", "PostgreSQL with synchronous standbys, and a virtual IP on the primary", "ADDRESS --user USER"),
+        new("mariadb", "MariaDB with semi-synchronous replicas, and a virtual IP on the primary", "ADDRESS --kind mariadb --user USER"),
+        new("redis", "Redis with replicas, and a virtual IP on the primary", "ADDRESS --kind redis"),
+        new("container", "A virtual IP and a Podman container that run together on one node", "ADDRESS --kind tcp --port PORT"),
+        new("vm", "A libvirt virtual machine that the cluster runs and moves by live migration", "GUEST-ADDRESS --kind tcp --port PORT"),
         new(
             ApplicationRecipe.Name, "An application on two hosts with a virtual IP, files on DRBD, and PostgreSQL",
-            "ADDRESS --kind tcp --port PORT", []),
-        new("drbd", "A file system that DRBD replicates between two nodes", "ADDRESS --kind tcp --port PORT", []),
-        new("nfs", "An NFS server with a virtual IP, on DRBD or a shared disk", "ADDRESS --kind tcp --port 2049", []),
-        new("shared-disk", "A file system on a shared disk, mounted on one node at a time", "ADDRESS --kind tcp --port PORT", []),
+            "ADDRESS --kind tcp --port PORT"),
+        new("drbd", "A file system that DRBD replicates between two nodes", "ADDRESS --kind tcp --port PORT"),
+        new("nfs", "An NFS server with a virtual IP, on DRBD or a shared disk", "ADDRESS --kind tcp --port 2049"),
+        new("shared-disk", "A file system on a shared disk, mounted on one node at a time", "ADDRESS --kind tcp --port PORT"),
     ];
 
     /// <summary>True if <see cref="StorageRecipes"/> generates the resources and the steps.</summary>
@@ -110,6 +69,18 @@ internal sealed record RecipeRequest(Recipe Recipe, string Cluster, IReadOnlyLis
 
     /// <summary>Parameters of the resource agent.</summary>
     public IReadOnlyList<RecipeParameter> Parameters { get; init; } = [];
+
+    /// <summary>This host's distribution, which the other nodes are assumed to share.</summary>
+    public Distribution Distribution { get; init; } = Distribution.Host;
+
+    /// <summary>This host's PostgreSQL; null if the recipe has none.</summary>
+    public PostgresLayout? Postgres { get; init; }
+
+    /// <summary>This host's MariaDB or MySQL; null if the recipe has none.</summary>
+    public MariadbLayout? Mariadb { get; init; }
+
+    /// <summary>This host's Redis or Valkey; null if the recipe has none.</summary>
+    public RedisLayout? Redis { get; init; }
 
     /// <summary>How this host would get its watchdog device.</summary>
     public DriverChoice Watchdog { get; init; } = new([]);

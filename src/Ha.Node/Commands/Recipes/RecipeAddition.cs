@@ -39,7 +39,7 @@ internal static partial class RecipeAddition
 
         var newline = old.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : old.Contains('\r') ? "\r" : "\n";
         var added = $"\n\n# {request.Recipe.Summary}. Added by 'ha init --add'.\n{resources}\n";
-        draft.Steps.AddRange(RecipeFile.Steps(request));
+        draft.Steps.AddRange(RecipeSteps.Of(request));
         return (old.TrimEnd() + added.ReplaceLineEndings(newline), "");
     }
 

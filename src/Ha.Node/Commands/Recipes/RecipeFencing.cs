@@ -36,7 +36,7 @@ internal static class RecipeFencing
         var agent = request.Fence ?? DefaultAgent;
         if (request.FenceMetadata is null)
         {
-            draft.Steps.Add($"Install {agent} on every node (usually in the package fence-agents). Then run 'ha agent describe {agent}' to see its parameters.");
+            draft.Steps.Add($"On every node, {InstallAgent(request, agent)}. Then run 'ha agent describe {agent}' to see its parameters.");
         }
 
         var isBmc = RehearsalSubject.IsBmc(
@@ -67,6 +67,10 @@ internal static class RecipeFencing
             + $"cluster.properties.{StoreWitness.Option} = {RecipeDraft.Quoted(url)}\n";
     }
 
+    private static string InstallAgent(RecipeRequest request, string agent, params string[] tools) =>
+        request.Distribution.PackagesOf(new AgentName(AgentName.FencingClass, null, agent)) is { } package
+            ? request.Distribution.Install([package, .. tools]) : $"install {agent}";
+
     private static string OfferFailover(RecipeDraft draft)
     {
         draft.Steps.Add($"Two nodes without fencing fail over only after 'ha node confirm-off'. For an automatic failover, remove the # before {UnfencedPair.Option} in the file.");
@@ -90,7 +94,8 @@ internal static class RecipeFencing
     private static string Reservations(RecipeRequest request, string agent, RecipeDraft draft)
     {
         var isScsi = agent == StorageFencing.ScsiAgent;
-        draft.Steps.Add($"On every node, install fence-agents and {(isScsi ? "sg3-utils" : "multipath-tools")}, and connect the shared disks at boot.");
+        var tools = isScsi ? request.Distribution.Packages.ScsiTools : request.Distribution.Packages.Multipath;
+        draft.Steps.Add($"On every node, {InstallAgent(request, agent, tools)}, and connect the shared disks at boot.");
         var parameters = DiskParameters(request, "the shared disks, separated by commas", draft);
         var keys = request.Nodes.Select(node => (Node: node, Key: PlugOf(request, node)))
             .Where(one => !isScsi || request.FenceParameters.Any(given => given.Node is not null))
@@ -118,7 +123,8 @@ internal static class RecipeFencing
 
     private static string Sbd(RecipeRequest request, RecipeDraft draft)
     {
-        draft.Steps.Add($"On every node, set up the sbd daemon and its watchdog as in {Recipe.Manual}/fencing.md. A node without the sbd daemon starts no resources.");
+        draft.Steps.Add($"On every node, {InstallAgent(request, SbdReport.Agent, request.Distribution.Packages.Sbd)}. "
+            + $"Set up the sbd daemon and its watchdog in {request.Distribution.SbdSettings}, as in {Recipe.Manual}/fencing.md. A node without the sbd daemon starts no resources.");
         return $$"""
             # Fencing (STONITH): a message on a shared disk makes a failed node reset itself.
             fencing.sbd {

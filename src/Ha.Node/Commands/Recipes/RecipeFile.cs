@@ -18,7 +18,7 @@ internal static class RecipeFile
             ? "# No migration-threshold: the agent refuses to promote a replica that may lack the latest writes, and each refusal counts as a failure."
             : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft) + RecipeFencing.Store(request, draft);
-        draft.Steps.AddRange(Steps(request));
+        draft.Steps.AddRange(RecipeSteps.Of(request));
         return $$"""
             # {{recipe.Summary}}.
             # Created by 'ha init {{recipe.Name}}'. Run 'ha check' to validate this file, and 'ha apply' to use it.
@@ -55,10 +55,8 @@ internal static class RecipeFile
         _ => Database(request, request.AddedName ?? "db", request.IdOf("vip"), draft),
     };
 
-    public static IEnumerable<string> Steps(RecipeRequest request) =>
-        request.Recipe.Steps.Select(step => step.Replace("UNIT", UnitOf(request) ?? "UNIT", StringComparison.Ordinal));
-
-    private static string? UnitOf(RecipeRequest request) =>
+    /// <summary>Returns the recipe's systemd unit; null if it is unknown.</summary>
+    public static string? UnitOf(RecipeRequest request) =>
         request.Unit ?? (request.Recipe.Name == "haproxy" ? "haproxy" : null);
 
     private static string Check(string id, RecipeRequest request, RecipeDraft draft)

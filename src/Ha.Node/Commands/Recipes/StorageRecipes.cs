@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.Hocon;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Node.Commands.Recipes;
 
@@ -75,18 +76,25 @@ internal static class StorageRecipes
             """;
     }
 
+    /// <summary>Returns the clause that says how to install what a file system on DRBD needs.</summary>
+    public static string InstallDrbd(Distribution host) =>
+        host.Install(host.Packages.Drbd, host.Packages.ResourceAgents, host.Packages.Fuser);
+
     private static List<string> DrbdNodes(RecipeRequest request) =>
         [.. request.Parameter("nodes")?.Split(',').Distinct() ?? request.Nodes];
 
     private static IEnumerable<string> Preparations(RecipeRequest request, string directory)
     {
+        var (host, packages) = (request.Distribution, request.Distribution.Packages);
         yield return UsesDrbd(request)
-            ? $"On both nodes, install drbd-utils, resource-agents and psmisc, and create the DRBD resource with 'ha storage prepare', unless you have done so. {Guide} has the commands."
-            : "On every node, install lvm2, resource-agents and psmisc, and set system_id_source to uname in lvmlocal.conf. "
+            ? $"On both nodes, {InstallDrbd(host)}, and create the DRBD resource with 'ha storage prepare', unless you have done so. {Guide} has the commands."
+            : $"On every node, {host.Install(packages.Lvm, packages.ResourceAgents, packages.Fuser)}, and set system_id_source to uname in lvmlocal.conf. "
                 + $"Then create the volume group without autoactivation, and its file system. {Guide} has the commands.";
         if (request.Recipe.Name == "nfs")
         {
-            yield return $"On every node, install the NFS server, add PartOf=nfs-server.service to nfsdcld.service as described in {Guide}, and run 'systemctl disable --now nfs-server'. "
+            yield return $"On every node, {host.Install(packages.NfsServer)}, "
+                + (host.NfsInitScript is null ? "" : $"add PartOf=nfs-server.service to nfsdcld.service as described in {Guide}, ")
+                + "and run 'systemctl disable --now nfs-server'. "
                 + $"On one node, create {directory}/export while the cluster's file system is mounted at {directory}.";
         }
 

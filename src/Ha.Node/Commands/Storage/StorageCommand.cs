@@ -5,10 +5,12 @@ using Ha.Api;
 using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.Node.Commands.Recipes;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 using Ha.Node.Takeover;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Node.Commands.Storage;
 
@@ -129,7 +131,7 @@ internal sealed class StorageCommand
         volume = volume with { Hosts = hosts };
         problem ??= File.Exists(volume.Directory) ? $"{volume.Directory} is not a directory."
             : !s_programDirectories.Any(directory => File.Exists($"{directory}/drbdadm"))
-                ? "DRBD's tools are missing. Install the packages drbd-utils, resource-agents and psmisc."
+                ? $"DRBD's tools are missing. To install them, {StorageRecipes.InstallDrbd(Distribution.Host)}."
             : await VolumeInspection.Problem(volume, settings.Name, new HostReader());
         return problem is null ? await Prepare(call, volume, cancel)
             : call.Fail(ExitCode.Refused, $"{problem} Nothing was changed.");

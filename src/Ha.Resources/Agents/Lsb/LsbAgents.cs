@@ -22,12 +22,12 @@ public sealed class LsbAgents(
     public AgentEnvironment Site { get; init; } = AgentEnvironment.None;
 
     /// <summary>True if a usable init script with this name exists.</summary>
-    public bool Has(string type) => AgentPaths.Find(directory, type).Error.Length == 0;
+    public bool Has(string type) => AgentPaths.Find(directory, new AgentName("lsb", null, type)).Error.Length == 0;
 
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
-        var (path, error, code) = AgentPaths.Find(directory, request.Agent.Type);
+        var (path, error, code) = AgentPaths.Find(directory, request.Agent);
         if (error.Length > 0)
         {
             return AgentResult.NotRun(code, error);

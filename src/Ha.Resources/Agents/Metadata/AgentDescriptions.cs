@@ -41,8 +41,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
 
     private async Task<AgentDescription> OfOcf(AgentName agent, TimeSpan timeout, CancellationToken cancel)
     {
-        var (path, error, code) = AgentPaths.Find(
-            Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type);
+        var (path, error, code) = AgentPaths.Find(ocfRoot, agent);
         if (error.Length > 0)
         {
             return Missing(error, code);
@@ -64,7 +63,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
 
     private async Task<AgentDescription> OfFencing(AgentName agent, TimeSpan timeout, CancellationToken cancel)
     {
-        var (path, error, code) = AgentPaths.Find(fenceDirectory, agent.Type);
+        var (path, error, code) = AgentPaths.Find(fenceDirectory, agent);
         return error.Length > 0
             ? Missing(error, code)
             : await RunMetadataAction(agent, path, [path, "-o", "metadata"], s_environment, "action=metadata\n", timeout, cancel);
@@ -72,7 +71,7 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
 
     private AgentDescription OfScript(AgentName agent)
     {
-        var (_, error, code) = AgentPaths.Find(initDirectory, agent.Type);
+        var (_, error, code) = AgentPaths.Find(initDirectory, agent);
         return error.Length > 0
             ? Missing(error, code)
             : new AgentDescription.Known(new AgentMetadata { Agent = agent });

@@ -82,7 +82,7 @@ public sealed class ReloadSupport(string ocfRoot)
 
     private Task<AgentMetadata?> MetadataOf(AgentName agent)
     {
-        var (path, error, _) = AgentPaths.Find(Path.Combine(ocfRoot, "resource.d"), agent.Provider ?? "heartbeat", agent.Type);
+        var (path, error, _) = AgentPaths.Find(ocfRoot, agent);
         if (error.Length > 0)
         {
             return Task.FromResult<AgentMetadata?>(null);

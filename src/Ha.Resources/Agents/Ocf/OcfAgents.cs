@@ -32,8 +32,7 @@ public sealed partial class OcfAgents(
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
-        var (path, error, code) = AgentPaths.Find(
-            Path.Combine(root, "resource.d"), request.Agent.Provider ?? "heartbeat", request.Agent.Type);
+        var (path, error, code) = AgentPaths.Find(root, request.Agent);
         if (error.Length > 0)
         {
             return AgentResult.NotRun(code, error);

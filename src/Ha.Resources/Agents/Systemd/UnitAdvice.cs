@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Resources.Agents.Systemd;
 
@@ -81,7 +82,7 @@ internal static class UnitAdvice
     // On Debian, a single PostgreSQL instance can also be disabled through its start.conf.
     private static string OrPostgres(string unit) =>
         unit.StartsWith(PostgresInstance, StringComparison.Ordinal)
-        && Short(unit)[PostgresInstance.Length..].Split('-', 2) is [var version, var cluster]
-            ? $", or write 'manual' to /etc/postgresql/{version}/{cluster}/start.conf"
+        && Short(unit)[PostgresInstance.Length..].Split('-', 2) is [[>= '0' and <= '9', ..] version, var cluster]
+            ? $", or write 'manual' to {DistributionTable.DebianPostgres.Configurations}/{version}/{cluster}/start.conf"
             : "";
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Resources.Agents.Vip.Bgp;
 
@@ -14,7 +15,9 @@ internal sealed class RoutingDaemon : IRoutingDaemon
     private const int MaxReplyBytes = 4 << 20;
 
     private static readonly string[] s_birdSockets = ["/run/bird/bird.ctl", "/run/bird.ctl"];
-    private static readonly string[] s_programs = ["/usr/lib/frr/bgpd", "/usr/libexec/frr/bgpd", "/usr/sbin/bird"];
+    private static readonly string[] s_programs =
+        [.. DistributionTable.All.Select(row => row.FrrDaemon).Distinct(), "/usr/sbin/bird"];
+
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
 
     // A daemon that has been silent for this long is hung, not busy. The manual configures the same BGP hold time.
