@@ -61,6 +61,7 @@ lay_out_mariadb() {
   mv /usr/sbin/mariadbd /usr/libexec/
   rm /usr/sbin/mysqld
   ln -s mariadbd /usr/libexec/mysqld
+  sed -i 's,/sbin/mariadbd,/libexec/mariadbd,' /usr/bin/mariadb-install-db
   usermod -d /var/lib/mysql mysql
   install -d -o mysql -g mysql /var/lib/mysql /var/log/mariadb /run/mariadb
   echo 'd /run/mariadb 0755 mysql mysql -' > /usr/lib/tmpfiles.d/mariadb.conf
