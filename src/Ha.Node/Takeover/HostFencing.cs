@@ -3,6 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.Node.Settings;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Node.Takeover;
 
@@ -14,7 +15,6 @@ internal sealed record HostFencing(bool IsSbdEnabled, ValueMap<string> Sbd, Node
 {
     private const string DefaultWatchdog = "/dev/watchdog";
 
-    private static readonly string[] s_files = ["/etc/default/sbd", "/etc/sysconfig/sbd"];
     private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>True if the driver of the watchdog in use cannot disarm it.</summary>
@@ -39,7 +39,8 @@ internal sealed record HostFencing(bool IsSbdEnabled, ValueMap<string> Sbd, Node
 
     public static HostFencing Read(IHostReader host, NodeSettings node)
     {
-        var variables = s_files.SelectMany(path => AgentEnvironment.Parse(path, host.Read(path), new DiagnosticList()))
+        var variables = DistributionTable.All.Select(row => row.SbdSettings).Distinct()
+            .SelectMany(path => AgentEnvironment.Parse(path, host.Read(path), new DiagnosticList()))
             .Aggregate(default(ValueMap<string>), (all, one) => all.SetItem(one.Name, one.Value));
         var isEnabled = host.List("/etc/systemd/system/corosync.service.requires").Contains(SbdService.Unit);
         var found = new HostFencing(isEnabled, variables, node);

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Resources.Fencing;
 
@@ -27,7 +28,7 @@ internal static class SbdInspection
             {
                 findings.Add(new HostFinding(
                     "HA2190", $"the SBD header of {disk} cannot be read, so fencing through this disk may not work",
-                    "install the package sbd, and check that the disk is attached and was initialized with sbd's create command"));
+                    $"{Distribution.Host.Install(Distribution.Host.Packages.Sbd)}, and check that the disk is attached and was initialized with sbd's create command"));
                 continue;
             }
 
@@ -56,14 +57,14 @@ internal static class SbdInspection
         {
             yield return new HostFinding(
                 "HA2179", $"{problem}, so this node cannot be fenced and starts no resources",
-                "add the disks to SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd, enable sbd.service if it is disabled, and reboot");
+                $"add the disks to SBD_DEVICE in {Distribution.Host.SbdSettings}, enable sbd.service if it is disabled, and reboot");
         }
 
         if (daemon is { WaitsForPacemaker: true })
         {
             yield return new HostFinding(
                 "HA2179", "the sbd daemon waits for Pacemaker, so it may keep this host running after the loss of its disks, and then miss a fencing",
-                "set SBD_PACEMAKER=no and SBD_SYNC_RESOURCE_STARTUP=no in sbd's settings, remove -P from SBD_OPTS, and reboot");
+                $"set SBD_PACEMAKER=no and SBD_SYNC_RESOURCE_STARTUP=no in {Distribution.Host.SbdSettings}, remove -P from SBD_OPTS, and reboot");
         }
 
         if (daemon?.HasWatchdog(host) is false)

@@ -7,10 +7,12 @@ using Ha.Api.Replies;
 using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.Node.Commands.Recipes;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 using Ha.Node.Takeover;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Node.Commands.Storage;
 
@@ -175,7 +177,7 @@ internal sealed class StorageCommand
         volume = volume with { Hosts = hosts };
         problem ??= File.Exists(volume.Directory) ? $"{volume.Directory} is not a directory."
             : !s_programDirectories.Any(directory => File.Exists($"{directory}/drbdadm"))
-                ? "DRBD's tools are missing. Install the packages drbd-utils, resource-agents and psmisc."
+                ? $"DRBD's tools are missing. To install them, {StorageRecipes.InstallDrbd(Distribution.Host)}."
             : null;
         return problem is null ? await Prepare(call, volume, settings.Name, cib, cancel)
             : call.Fail(ExitCode.Refused, $"{problem} Nothing was changed.");
