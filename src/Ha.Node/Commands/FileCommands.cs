@@ -12,6 +12,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
 using Ha.Node.Commands.HostChecks;
 using Ha.Node.Settings;
+using Ha.Node.WitnessStore;
 using Ha.Resources.Linux;
 using Ha.Resources.Watchdog;
 
@@ -213,6 +214,11 @@ internal static class FileCommands
 #pragma warning disable RS0030 // The command line's time is the time of day.
             var now = state.Now ?? DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 #pragma warning restore RS0030
+            if (!parsed.GetValue(flags.Yes) && StoreInspection.WhyNotReplaced(cib.Configuration, read) is { } refusal)
+            {
+                return call.Fail(ExitCode.Refused, refusal);
+            }
+
             configuration = Completed(cib.Configuration, configuration);
             var change = new CibChange.SetConfiguration(
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");

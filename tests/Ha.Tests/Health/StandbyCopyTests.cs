@@ -1,10 +1,8 @@
-using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Health;
 
-/// <summary>A cluster is not HEALTHY while its standby could not take over, and the status names the real
-/// cause.</summary>
+/// <summary>A cluster is not HEALTHY while DRBD has only one current copy.</summary>
 public sealed class StandbyCopyTests
 {
     private const string Volume = HealthWorld.Pair + """
@@ -36,15 +34,4 @@ public sealed class StandbyCopyTests
     [Fact]
     public void Without_any_current_copy_the_status_names_DRBD() => Assert.Contains(
         new HealthWorld(Volume).Status.Conditions!, one => one.Text.Contains("split brain", StringComparison.Ordinal));
-
-    [Theory]
-    [InlineData("fencing = null", true), InlineData("", false)]
-    public void A_store_that_is_out_of_use_is_the_cause_only_without_a_fence_device(string more, bool isCause)
-    {
-        var world = new HealthWorld(HealthWorld.Pair + $$"""
-            cluster.properties { witness-store = "https://store.example.org/bucket", fencing-watchdog-timeout = 20s }
-            {{more}}
-            """);
-        Assert.Equal(isCause, StoreConditions.WhyNotFenced(world.Cib.Configuration, "n2") is not null);
-    }
 }

@@ -1,0 +1,38 @@
+using Ha.Health.Sources;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+using Ha.Node.WitnessStore;
+
+namespace Ha.Tests.Health;
+
+/// <summary>What the status and <c>ha apply</c> make of a witness store that does not work.</summary>
+public sealed class UnusableStoreTests
+{
+    private const string Working = "https://store.example.org/bucket";
+
+    [Theory]
+    [InlineData("https://store.example.org/bucke", "HA2243", true)]
+    [InlineData("https://store.example.org/other", "HA2132", false)]
+    [InlineData(Working, "HA2243", false)]
+    public void It_does_not_replace_one_that_works(string url, string warning, bool isRefused)
+    {
+        var world = new HealthWorld(HealthWorld.Pair);
+        world.Apply(new StoreInUse("id", Working).Store());
+        world.Set(StoreWitness.Option, url);
+        var file = new ClusterFile(world.Cib.Configuration, [new Diagnostic(Ha.Hocon.Severity.Warning, warning, default, "")]);
+        Assert.Equal(isRefused, StoreInspection.WhyNotReplaced(world.Cib.Configuration, file) is not null);
+    }
+
+    [Theory]
+    [InlineData("fencing = null", true), InlineData("", false)]
+    public void It_is_the_cause_of_a_failed_fencing_only_without_a_device(string more, bool isCause)
+    {
+        var world = new HealthWorld(HealthWorld.Pair + $$"""
+            cluster.properties { witness-store = "https://store.example.org/bucket", fencing-watchdog-timeout = 20s }
+            {{more}}
+            """);
+        Assert.Equal(isCause, StoreConditions.WhyNotFenced(world.Cib.Configuration, "n2") is not null);
+    }
+}
