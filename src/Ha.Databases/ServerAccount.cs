@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Accounts;
 using Ha.Resources.Linux.Processes;
 
 namespace Ha.Databases;
@@ -25,22 +25,20 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
     // account, so no root process has these variables in its environment.
     private const string Script = "while IFS= read -r line; do export \"$line\"; done; exec \"$@\"";
 
-    /// <summary>Looks up an account in /etc/passwd. Returns null and an error message if it does not exist or is
-    /// root.</summary>
-    /// <remarks>Not through NSS: while a directory server is unreachable, a running server would count as not
-    /// installed, and another could be promoted.</remarks>
-    public static (ServerAccount? Account, string Error) Find(string name)
+    /// <summary>Looks up an account. Returns null and an error message if it does not exist or is root.</summary>
+    /// <remarks>An account must outlast an outage of its directory server. Otherwise a running server would count as
+    /// not installed, and another could be promoted.</remarks>
+    public static (ServerAccount? Account, string Error) Find(string name) => ProgramAccounts.OfHost.User(name) switch
     {
-        var fields = File.ReadLines("/etc/passwd").Select(line => line.Split(':')).FirstOrDefault(line =>
-            line.Length > 3 && line[0] == name);
-        return fields is null
-            ? (null, $"the account {SafeText.Of(name)} does not exist on this host")
-            : !uint.TryParse(fields[2], NumberStyles.None, CultureInfo.InvariantCulture, out var user)
-                || !uint.TryParse(fields[3], NumberStyles.None, CultureInfo.InvariantCulture, out var group)
-                    || user == 0
-                ? (null, $"a database server must not run as {SafeText.Of(name)}. Set the resource parameter 'user' to an unprivileged account")
-                : (new ServerAccount(name, user, group, fields is [_, _, _, _, _, ['/', ..] home, ..] ? home : "/"), "");
-    }
+        null => (null, $"the account {SafeText.Of(name)} does not exist on this host"),
+        { UserId: 0 } =>
+            (null, $"a database server must not run as {SafeText.Of(name)}. Set the resource parameter 'user' to an unprivileged account"),
+        var user => (new ServerAccount(name, user.UserId, user.GroupId, user.Home is ['/', ..] ? user.Home : "/"), ""),
+    };
+
+    /// <summary>Returns the words that make root run the following command as this account.</summary>
+    public string[] CommandPrefix() =>
+        ProgramAccounts.OfHost.CommandPrefix(new UserEntry(Name, UserId, GroupId, Home), GroupId);
 
     /// <summary>Runs file operations on the current thread with this account's privileges. The action must not wait for
     /// other work, and must not start a thread, because that thread would keep the account's privileges
@@ -99,13 +97,9 @@ internal sealed record ServerAccount(string Name, uint UserId, uint GroupId, str
             lines.Append(name).Append('=').Append(value).Append('\n');
         }
 
-        string[] command = ["/bin/sh", "-c", Script, "sh", path, .. arguments];
-        return Libc.geteuid() == UserId
-            ? ChildProcess.Run(command[0], command, own, lines.ToString(), timeout, cancel)
-            : ChildProcess.Run(
-                "/usr/bin/setpriv",
-                ["/usr/bin/setpriv", $"--reuid={Name}", $"--regid={GroupId}", "--init-groups", "--", .. command],
-                own, lines.ToString(), timeout, cancel);
+        string[] command =
+            [.. Libc.geteuid() == UserId ? [] : CommandPrefix(), "/bin/sh", "-c", Script, "sh", path, .. arguments];
+        return ChildProcess.Run(command[0], command, own, lines.ToString(), timeout, cancel);
     }
 
     /// <summary>Creates a directory owned by this account if it does not exist. If the account cannot create it, root

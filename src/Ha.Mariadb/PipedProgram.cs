@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 using Ha.Databases;
 using Ha.Resources.Agents;
@@ -36,12 +35,7 @@ internal sealed class PipedProgram : IDisposable
     /// <param name="command">The program's path and its arguments.</param>
     public static PipedProgram Start(ServerAccount account, IReadOnlyList<string> command)
     {
-        var start = new ProcessStartInfo(
-            "/bin/sh",
-            [
-                "-c", Script, "sh", "/usr/bin/setpriv", $"--reuid={account.Name}",
-                string.Create(CultureInfo.InvariantCulture, $"--regid={account.GroupId}"), "--init-groups", "--", .. command,
-            ])
+        var start = new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", .. account.CommandPrefix(), .. command])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -13,7 +13,7 @@ internal static class AlertProgramChecks
     private const string PacemakerUser = "hacluster";
     private const string NoResponse = "the program's file system does not respond";
 
-    private static uint TrustedUser => ScriptAccount.Find(PacemakerUser)?.User ?? 0;
+    private static uint TrustedUser => ScriptAccount.Find(PacemakerUser)?.UserId ?? 0;
 
     /// <summary>Returns the command for a program that is not refused. One that Pacemaker's user can modify, as in
     /// /var/lib/pacemaker, runs as that user.</summary>
@@ -42,11 +42,19 @@ internal static class AlertProgramChecks
         return diagnostics.Items;
     }
 
-    private static string? Problem(string program) => !Environment.IsPrivilegedProcess ? null
-        : StatWithTimeout.Try(
-            program, () => ScriptSecurity.Problem([Path.GetFullPath(program)], TrustedUser), out var problem)
-        ? problem
-        : NoResponse;
+    private static string? Problem(string program)
+    {
+        if (!Environment.IsPrivilegedProcess)
+        {
+            return null;
+        }
+
+        // A slow directory server must not count as a file system that does not respond.
+        var trusted = TrustedUser;
+        return StatWithTimeout.Try(
+            program, () => ScriptSecurity.Problem([Path.GetFullPath(program)], trusted), out var problem)
+            ? problem : NoResponse;
+    }
 
     private static string FixFor(string problem) =>
         problem == NoResponse ? "check that file system, or move the program to a local disk" : Fix;

@@ -3,6 +3,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Accounts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
@@ -24,8 +25,11 @@ internal sealed class ApiServer : IAsyncDisposable
     private const UnixFileMode SocketMode =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
+    private static readonly TimeSpan s_groupRetryPause = TimeSpan.FromSeconds(10);
+
     private readonly WebApplication _app;
     private readonly string _socket;
+    private readonly CancellationTokenSource _end = new();
 
     private ApiServer(WebApplication app, string socket)
     {
@@ -62,12 +66,14 @@ internal sealed class ApiServer : IAsyncDisposable
         routes.Map(app);
         await app.StartAsync(cancel);
         File.SetUnixFileMode(socket, SocketMode);
-        SetClientGroup(socket);
-        return new ApiServer(app, socket);
+        var server = new ApiServer(app, socket);
+        _ = ShareWithClients(socket, server._end.Token);
+        return server;
     }
 
     public async ValueTask DisposeAsync()
     {
+        await _end.CancelAsync();
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         try
         {
@@ -189,22 +195,41 @@ internal sealed class ApiServer : IAsyncDisposable
             Directory.CreateDirectory(directory, DirectoryMode);
         }
 
-        // systemd creates the directory with group root, which would keep haclient members from reaching the socket. A
-        // directory with any other mode was set up by the administrator and is left unchanged.
+        ShareDirectory(directory);
+        File.Delete(socket);
+    }
+
+    // The group can be in a directory server that this host reaches only after the daemon has started.
+    private static async Task ShareWithClients(string socket, CancellationToken cancel)
+    {
+        while (!SetClientGroup(socket))
+        {
+            await Task.Delay(s_groupRetryPause, TimeProvider.System, cancel);
+        }
+
+        ShareDirectory(Path.GetDirectoryName(socket) ?? "/");
+    }
+
+    // systemd creates the directory with group root, which would keep haclient members from reaching the socket. A
+    // directory with any other mode was set up by the administrator and is left unchanged.
+    private static void ShareDirectory(string directory)
+    {
         if (File.GetUnixFileMode(directory) == DirectoryMode)
         {
             SetClientGroup(directory);
         }
-
-        File.Delete(socket);
     }
 
-    private static void SetClientGroup(string path)
+    // Returns false if the group is unknown.
+    private static bool SetClientGroup(string path)
     {
-        if (NameService.Group(PeerCredentials.ClientGroup)?.GroupId is { } group)
+        if (ProgramAccounts.OfHost.GroupId(PeerCredentials.ClientGroup) is not { } group)
         {
-            // If the daemon lacks permission to change the group, only its own user can connect.
-            _ = Libc.chown(path, uint.MaxValue, group);
+            return false;
         }
+
+        // If the daemon lacks permission to change the group, only its own user can connect.
+        _ = Libc.chown(path, uint.MaxValue, group);
+        return true;
     }
 }

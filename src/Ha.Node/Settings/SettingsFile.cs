@@ -1,5 +1,6 @@
 using Ha.Api;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Accounts;
 
 namespace Ha.Node.Settings;
 
@@ -22,7 +23,7 @@ internal static class SettingsFile
     /// <summary>Lets the group haclient read the file, if the group exists.</summary>
     public static void Share(string path, UnixFileMode others = UnixFileMode.None)
     {
-        var isShared = NameService.Group(PeerCredentials.ClientGroup)?.GroupId is { } group
+        var isShared = ProgramAccounts.OfHost.GroupId(PeerCredentials.ClientGroup) is { } group
             && Libc.chown(path, uint.MaxValue, group) == 0;
         File.SetUnixFileMode(
             path,

@@ -31,5 +31,5 @@ internal static class KnownPrograms
 
     private static bool IsOtherUser(string word) =>
         word.Length > 0 && word[0] != '-' && word.All(letter => char.IsLetterOrDigit(letter) || "_-.@".Contains(letter))
-        && (uint.TryParse(word, CultureInfo.InvariantCulture, out var id) ? id : ScriptAccount.Find(word)?.User) > 0;
+        && (uint.TryParse(word, CultureInfo.InvariantCulture, out var id) ? id : ScriptAccount.Find(word)?.UserId) > 0;
 }

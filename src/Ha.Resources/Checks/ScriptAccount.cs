@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
+using Ha.Resources.Linux.Accounts;
 
 namespace Ha.Resources.Checks;
 
@@ -12,14 +12,12 @@ internal static class ScriptAccount
     /// <summary>The default user, if it exists.</summary>
     public const string DefaultUser = "keepalived_script";
 
-    private const string SetPrivileges = "/usr/bin/setpriv";
     private static readonly Lazy<string> s_default = new(() => Find(DefaultUser) is null ? "root" : DefaultUser);
-    private static readonly ConcurrentDictionary<string, (uint User, uint Group)> s_known = new(StringComparer.Ordinal);
 
     /// <summary>True if this host has the user <see cref="DefaultUser"/>.</summary>
     public static bool HasDefaultUser => s_default.Value == DefaultUser;
 
-    /// <summary>Wraps a command in setpriv if it must run as a non-root user.</summary>
+    /// <summary>Wraps a command in a change of user if it must not run as root.</summary>
     /// <param name="user">USER or USER:GROUP; empty for the default.</param>
     /// <param name="command">The executable's absolute path, followed by its arguments.</param>
     /// <param name="whole">The command line to execute.</param>
@@ -40,37 +38,32 @@ internal static class ScriptAccount
             return $"the user '{SafeText.Of(name)}' does not exist on this host";
         }
 
-        if (account.User == 0)
+        if (account.UserId == 0)
         {
             return ScriptSecurity.Problem(command) is { } problem
                 ? $"refusing to run the script as root, because {problem}; make the path writable only by root, or run the script as another user (set 'user' in the check, or 'notify-user' for a notify script)"
                 : "";
         }
 
-        whole =
-        [
-            SetPrivileges, $"--reuid={name}", $"--regid={(parts.Length > 1 ? parts[1] : account.Group.ToString(System.Globalization.CultureInfo.InvariantCulture))}",
-            "--init-groups", "--", .. command,
-        ];
+        var group = parts is [_, var named]
+            ? AccountFiles.Id(named) ?? ProgramAccounts.OfHost.GroupId(named) : account.GroupId;
+        if (group is null)
+        {
+            return $"the group '{SafeText.Of(parts[1])}' does not exist on this host";
+        }
+
+        whole = [.. ProgramAccounts.OfHost.CommandPrefix(account, group.Value), .. command];
         return "";
     }
 
     /// <summary>Returns the user for a router's track script. If root's own program would run another user's code, that
     /// user replaces root, because a refusal would make the router give up its addresses on every host.</summary>
     public static string OfTrackScript(string user, IReadOnlyList<string> command) =>
-        Environment.IsPrivilegedProcess && Find(NameIn(user)) is { User: 0 }
+        Environment.IsPrivilegedProcess && Find(NameIn(user)) is { UserId: 0 }
         && ScriptSecurity.FirstUnsafe(command) is { Owner: var owner } && ScriptSecurity.IsProgramSafe(command[0])
-            ? (owner == 0 ? null : NameService.User(owner)?.Name) ?? "nobody" : user;
+            ? (owner == 0 ? null : ProgramAccounts.OfHost.NameOf(owner)) ?? "nobody" : user;
 
     private static string NameIn(string user) => user.Split(':')[0] is [_, ..] name ? name : s_default.Value;
 
-    public static (uint User, uint Group)? Find(string name)
-    {
-        if (s_known.TryGetValue(name, out var known))
-        {
-            return known;
-        }
-
-        return NameService.User(name) is { } entry ? s_known[name] = (entry.UserId, entry.GroupId) : null;
-    }
+    public static UserEntry? Find(string name) => ProgramAccounts.OfHost.User(name);
 }

@@ -37,6 +37,9 @@ internal static unsafe partial class Libc
     [LibraryImport("libc")]
     public static partial uint geteuid();
 
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int getgrouplist(string user, uint group, uint* groups, ref int count);
+
     [LibraryImport("libc")]
     public static partial int getgroups(int count, uint* groups);
 

@@ -14,6 +14,7 @@ internal static unsafe class NameService
 {
     private const int BufferTooSmall = 34;
     private const int FirstBufferBytes = 1024;
+    private const int FirstGroupCount = 64;
 
     // The entry of a group contains the names of all its members.
     private const int MaxBufferBytes = 16 << 20;
@@ -28,6 +29,28 @@ internal static unsafe class NameService
 
     public static GroupEntry? Group(string name) => Find<NativeGroup, GroupEntry>(
         (entry, buffer, size, found) => Libc.getgrnam_r(name, entry, buffer, size, found), GroupOf);
+
+    /// <summary>Returns the IDs of all groups of a user, including its primary group.</summary>
+    public static uint[] GroupsOf(UserEntry user)
+    {
+        // A call with too little room fails, and sets the count to the number of groups.
+        for (var count = FirstGroupCount; ;)
+        {
+            var groups = new uint[count];
+            fixed (uint* start = groups)
+            {
+                if (Libc.getgrouplist(user.Name, user.GroupId, start, ref count) >= 0)
+                {
+                    return groups[..count];
+                }
+            }
+
+            if (count <= groups.Length)
+            {
+                return [user.GroupId];
+            }
+        }
+    }
 
     private static TResult? Find<TNative, TResult>(Query query, Func<TNative, TResult> convert)
         where TNative : unmanaged
