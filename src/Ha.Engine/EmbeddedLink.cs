@@ -7,6 +7,7 @@ using Ha.Engine.Membership;
 using Ha.Engine.Transport;
 using Ha.Engine.Views;
 using Ha.InformationBase.Model;
+using Ha.Resources.Tls;
 
 namespace Ha.Engine;
 
@@ -154,7 +155,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
         var lastReported = "";
         while (!_isStopping)
         {
-            var why = _haltReason ?? Run();
+            var why = _haltReason ?? (FipsMode.AllowMd5ForNames() is [_, ..] refused ? refused : Run());
             _isConnected = false;
             _canSend = false;
             if (_isStopping)

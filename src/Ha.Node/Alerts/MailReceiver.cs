@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Ha.Hocon;
+using Ha.Resources.Tls;
 using MailKit;
 using MailKit.Net.Smtp;
 using MailKit.Security;
@@ -46,6 +47,11 @@ internal sealed class MailReceiver : IAlertReceiver
                 cancel);
             if (Setting("user").Length > 0)
             {
+                if (client.IsSecure && FipsMode.IsOn)
+                {
+                    PreferPlainLogin(client.AuthenticationMechanisms);
+                }
+
                 await client.AuthenticateAsync(Setting("user"), Setting("password"), cancel);
             }
 
@@ -56,7 +62,8 @@ internal sealed class MailReceiver : IAlertReceiver
             return new DeliveryResult($"{host} rejected the mail: {e.Message}", IsFinal: (int)e.StatusCode >= 500);
         }
         catch (Exception e) when (e is IOException or SocketException or ProtocolException or AuthenticationException
-            or SslHandshakeException or NotSupportedException or ServiceNotAuthenticatedException)
+            or SslHandshakeException or NotSupportedException or ServiceNotAuthenticatedException
+            or System.Security.Cryptography.CryptographicException)
         {
             return new DeliveryResult($"{host}:{port}: {e.Message.Split('\n')[0]}", IsFinal: false);
         }
@@ -64,6 +71,17 @@ internal sealed class MailReceiver : IAlertReceiver
         // The server has accepted the mail, so the result of QUIT does not matter.
         await client.DisconnectAsync(quit: true, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return DeliveryResult.Delivered;
+    }
+
+    /// <summary>Keeps only the mechanisms that leave all cryptography to TLS, if the server offers one. FIPS mode
+    /// refuses the MD5 of CRAM-MD5, DIGEST-MD5 and NTLM, and SCRAM with a short password.</summary>
+    internal static void PreferPlainLogin(HashSet<string> offered)
+    {
+        string[] plain = ["PLAIN", "LOGIN"];
+        if (offered.Overlaps(plain))
+        {
+            offered.IntersectWith(plain);
+        }
     }
 
     private static (string Host, int Port) ParseServer(string server)

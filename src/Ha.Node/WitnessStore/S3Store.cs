@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Text;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -104,6 +105,13 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.NameResolutionError)
         {
             return new(StoreOutcome.Failed, $"the host name of {place.Endpoint} cannot be resolved");
+        }
+        catch (CryptographicException e)
+        {
+            // The key of the first HMAC is the secret key with a prefix of four characters, and needs 112 bits.
+            return new(
+                StoreOutcome.Failed,
+                $"OpenSSL refuses to sign the request ({CauseOf(e)}); in FIPS mode, the secret key needs at least 10 characters");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or AmazonClientException or FormatException)
         {
