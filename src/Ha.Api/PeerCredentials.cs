@@ -53,6 +53,12 @@ internal sealed record PeerCredentials(int ProcessId, int UserId, int GroupId)
     /// <summary>Returns the user name for the audit log, or "uid N" if the user has no name.</summary>
     public string Principal(IAccounts accounts) => accounts.NameOf(UserId) ?? $"uid {UserId}";
 
+    /// <summary>Returns the sentence to append to a denial if the <see cref="Principal"/> has no name; otherwise
+    /// empty.</summary>
+    public static string AdviceFor(string principal) => principal.StartsWith("uid ", StringComparison.Ordinal)
+        ? " This host cannot look up the user's name. If the user is in a directory server, check sssd or its equivalent."
+        : "";
+
     /// <summary>Returns the account and, for root, the user who logged in and then used sudo or su.</summary>
     /// <remarks>Any process can set a login UID that is still unset, so only that of a root process counts. A daemon
     /// that was started by hand passes its own login UID on to its agents, so that value does not count either.

@@ -1,6 +1,7 @@
 using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Network;
 using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
@@ -92,7 +93,8 @@ public static class ReplicationProbe
         catch (Exception e) when (PostgresServer.IsExpected(e) || e is OperationCanceledException)
         {
             cancel.ThrowIfCancellationRequested();
-            return new ReplicationAnswer.Unreachable(SafeText.Of(e.InnerException?.Message ?? e.Message));
+            return new ReplicationAnswer.Unreachable(
+                SafeText.Of(FirewallAdvice.Explain(e.InnerException ?? e, settings.Port)));
         }
     }
 

@@ -120,7 +120,8 @@ internal sealed class RedisFollower(RedisServer server)
             return;
         }
 
-        Error = status.IsSyncing ? $"copying the data of {record.Primary} to this node" : $"connecting to {record.Primary} to replicate from it";
+        Error = status.IsSyncing ? $"copying the data of {record.Primary} to this node"
+            : $"connecting to {record.Primary} to replicate from it, on TCP port {server.Settings.Port}";
         if (status.IsSyncing || (isPointed && server.Time.GetElapsedTime(_pointedAt) < _backoff))
         {
             return;

@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Engine.Views;
+using Ha.Resources.Network;
 
 namespace Ha.Engine.Transport;
 
@@ -61,7 +62,8 @@ public static class JoinProtocol
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
                 isRefused |= e is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-                why = $"Cannot connect to {endpoint}. Check that ha is running there and that the firewall allows TCP port {endpoint.Port}.";
+                why = $"Cannot connect to {endpoint}. Check that ha is running there and that the firewall allows TCP port {endpoint.Port}. "
+                    + $"With firewalld there, {FirewallAdvice.Command(endpoint.Port)}.";
             }
             catch (AuthenticationException)
             {

@@ -1,6 +1,7 @@
 using System.Net;
 using Ha.Actors.Messaging;
 using Ha.InformationBase.Model;
+using Ha.Resources.Network;
 
 namespace Ha.Engine.Transport;
 
@@ -98,10 +99,12 @@ internal sealed class LinkProblems
         { Outbound: 0, Inbound: 0 } or { Outbound: 0, IsUnheard: true } => [],
         { Outbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
-            $"{node} can connect to this node, but this node cannot connect to {node}. Open TCP port {port} in the firewall of {node}.")],
+            $"{node} can connect to this node, but this node cannot connect to {node}. Open TCP port {port} in the firewall of {node}. "
+            + $"With firewalld there, {FirewallAdvice.Command(port)}.")],
         { Inbound: 0 } => [new PeerProblem(
             node, PeerProblemKind.PortClosed,
-            $"This node can connect to {node}, but {node} cannot connect to this node. Open TCP port {port} in this host's firewall.")],
+            $"This node can connect to {node}, but {node} cannot connect to this node. Open TCP port {port} in this host's firewall. "
+            + $"With firewalld, {FirewallAdvice.Command(port)}.")],
         _ => links.Down.Select(down => new PeerProblem(
             node, PeerProblemKind.LinkDown,
             $"The link to {node} at {down.Address} is down. The cluster continues on another network. Repair the link to restore redundancy.")

@@ -40,7 +40,8 @@ internal static class AccessRoles
     public static AccessRole Of(
         Configuration configuration, PeerCredentials peer, int ownUserId, IAccounts accounts)
     {
-        var given = Options.Select(one => (one.Role, Names: NamesOf(configuration.Property(one.Option)))).ToList();
+        var given = Options.Select(one => (one.Role, Names: AccessNames.Of(configuration.Property(one.Option))))
+            .ToList();
         if (peer.UserId == 0 || peer.UserId == ownUserId || given.All(one => one.Names.Length == 0))
         {
             return AccessRole.Admin;
@@ -70,6 +71,7 @@ internal static class AccessRoles
         ? null
         : has == AccessRole.None
             ? $"{principal} has no access role in this cluster. An admin can add the user to the cluster option {Options[^1].Option}."
+                + PeerCredentials.AdviceFor(principal)
             : $"{principal} has the access role of {NameWithArticle(has)}, but this request requires {NameWithArticle(needed)} role";
 
     /// <summary>Returns the role's name as users write it.</summary>
@@ -81,6 +83,4 @@ internal static class AccessRoles
         AccessRole.Operator => "an operator",
         _ => "an admin",
     };
-
-    private static string[] NamesOf(string? text) => (text ?? "").Split([',', ' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
 }

@@ -42,9 +42,11 @@ internal sealed class SocketAuthorizer(IAccounts accounts, int ownUserId, Access
         var peer = socket is null ? null : PeerCredentials.Of(socket);
         if (peer is null || !peer.MayUseApi(ownUserId, accounts))
         {
+            var principal = peer?.Principal(accounts) ?? "An unknown user";
             await Refuse(connection, peer, 403, "Forbidden", ExitCode.NotPermitted,
-                $"{peer?.Principal(accounts) ?? "An unknown user"} may not use the ha daemon. "
-                + $"Run the command as root or as a member of the group {PeerCredentials.ClientGroup}.");
+                $"{principal} may not use the ha daemon. "
+                + $"Run the command as root or as a member of the group {PeerCredentials.ClientGroup}."
+                + PeerCredentials.AdviceFor(principal));
             return;
         }
 

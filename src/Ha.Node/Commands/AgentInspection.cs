@@ -124,7 +124,8 @@ internal static class AgentInspection
         }
 
         var storage = await HostInspection.OfResources(configuration, primitives, self, new HostReader(), cancel);
-        return [.. diagnostics.Items, .. storage];
+        var access = await DatabaseAccessInspection.Of(configuration, primitives, self, cancel);
+        return [.. diagnostics.Items, .. storage, .. access, .. Api.AccessNames.CheckOnHost(configuration)];
     }
 
     // A directory that cannot be read has already been reported by the agent's checks.

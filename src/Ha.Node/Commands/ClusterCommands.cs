@@ -7,6 +7,7 @@ using Ha.Cli.Commands.Changes;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Model;
+using Ha.Node.Commands.HostChecks;
 using Ha.Node.Hosting;
 using Ha.Node.Hosts;
 using Ha.Node.Settings;
@@ -237,6 +238,7 @@ internal static class ClusterCommands
 
         call.Note($"Created a cluster of {SetupSteps.Describe(list.Nodes)}. This host is {self}. {await SetupSteps.StartDaemon(call, config, cancel)}");
         call.Note(note);
+        await WarnAboutFirewall(call, list, self, cancel);
         return Invite(
             call, settings with { Name = self }, list,
             list.Nodes.Where(node => node.Name != self).Select(node => (node, 0)));
@@ -305,7 +307,16 @@ internal static class ClusterCommands
         }
 
         call.Note($"This host has joined the cluster as {token.Node}. {await SetupSteps.StartDaemon(call, config, cancel)}");
+        await WarnAboutFirewall(call, joined, token.Node, cancel);
         return PrintMembership(call, joined, []);
+    }
+
+    private static async Task WarnAboutFirewall(Invocation call, NodeList list, string self, CancellationToken cancel)
+    {
+        if (await FirewalldInspection.OfEngine(list, self, cancel) is [_, ..] warning)
+        {
+            call.Note(warning);
+        }
     }
 
     // Checks that this is the invited host, and moves aside the log of a node that the host was earlier.

@@ -111,6 +111,12 @@ internal static class FileCommands
             diagnostics = [.. diagnostics, new Hocon.Diagnostic(Hocon.Severity.Warning, "HA3103", at, missing, "")];
         }
 
+        if (settings is not null)
+        {
+            var ofListeners = HostChecks.ListenerInspection.Of(settings, path, Engine.LocalAddresses.All());
+            diagnostics = [.. diagnostics, .. ofListeners];
+        }
+
         var ofWatchdog = Hosting.HostWatchdog.CheckDevice(settings, path, WatchdogDrivers.OfHost);
         diagnostics = [.. diagnostics, .. ofWatchdog, .. settings?.CheckEnvironment() ?? []];
         if (!call.Json && settings?.Watchdog is { } device
