@@ -132,5 +132,6 @@ class Switch:
 
 
 if __name__ == "__main__":
-    with socket.create_server((sys.argv[1], int(sys.argv[2]))) as created:
+    family = socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET
+    with socket.create_server((sys.argv[1], int(sys.argv[2])), family=family) as created:
         socket.send_fds(socket.socket(fileno=0), [b"s"], [created.fileno()])

@@ -50,6 +50,7 @@ internal enum Need
     Debian12Hosts,
     Debian13Hosts,
     ManualHosts,
+    EnterpriseHosts,
     GuestHosts,
     LibvirtHosts,
     ProductionHosts,

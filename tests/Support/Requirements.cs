@@ -77,6 +77,7 @@ internal static class Requirements
         Need.ManualHosts => DebianRoot("bookworm-postgresql-15_*_haproxy_nftables", "deploy/lab/manual root"),
         Need.LibvirtHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? DebianRoot("bookworm-linux-image-*_fence-virtd_*_curl", "deploy/lab/manual libvirt-root"),
+        Need.EnterpriseHosts => DebianRoot("trixie-firewalld_*_curl", "deploy/lab/enterprise root"),
         Need.GuestHosts => DebianRoot("trixie-podman_*_curl", "deploy/lab/manual guest-root"),
         Need.SwitchingHosts => DebianRoot("trixie-*_pcs_crmsh_*", "deploy/lab/manual switching-root"),
         Need.Switching12Hosts => DebianRoot("bookworm-*_pcs_crmsh_*", "deploy/lab/manual switching-12-root"),

@@ -38,6 +38,7 @@ DEBIAN_PACKAGES = {
     "witness": f"{LAB} debootstrap curl postgresql-client-15",
     "balancers": f"{LAB} debootstrap curl socat wrk",
     "guests": f"{LAB} debootstrap curl",
+    "enterprise": f"{LAB} debootstrap curl postgresql-client-15",
     **dict.fromkeys(STORAGE_AREAS, f"{LAB} debootstrap qemu-system-x86 qemu-utils openssh-client e2fsprogs curl"),
     "benchmarks": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI} debootstrap curl wrk iperf3",
     "rivals": f"{LAB} {DATABASES} {PACEMAKER} {PATRONI}",
@@ -46,6 +47,7 @@ DEBIAN_PACKAGES = {
 DEBIAN_12, DEBIAN_13 = (f"env HA_DEBIAN_RELEASE={name} deploy/lab/debian root" for name in ("bookworm", "trixie"))
 ROOTS = {
     "random": ("deploy/lab/random-faults root",),
+    "enterprise": ("deploy/lab/enterprise root",),
     "pacemaker": ("deploy/lab/manual switching-root",),
     "pacemaker2": ("deploy/lab/manual switching-12-root",),
     "fencing": (DEBIAN_12, "deploy/lab/manual root"),
