@@ -5,6 +5,8 @@ namespace Ha.Hocon;
 /// <summary>Creates HOCON values in code and formats them as text that parses back to the same values.</summary>
 public static class HoconWriter
 {
+    private const int MaxColumns = 120;
+
     private static readonly Position s_nowhere = new("", 0, 0);
 
     /// <summary>Creates a string value, which is quoted on output only if necessary.</summary>
@@ -22,7 +24,7 @@ public static class HoconWriter
             .Select(field => new HoconField(field.Name, field.Value, s_nowhere, []))]);
 
     /// <summary>Formats a document with one field on each line and two-space indentation. Small objects of scalars stay
-    /// on one line.</summary>
+    /// on one line, and so does a list unless it has objects and is too long.</summary>
     public static string Document(HoconObject root)
     {
         var text = new StringBuilder();
@@ -56,7 +58,14 @@ public static class HoconWriter
         foreach (var field in body.Fields)
         {
             text.Append(' ', depth * 2).Append(Key(field.Name));
-            if (field.Value is not HoconObject { Fields.Count: > 0 } inner)
+            if (field.Value is HoconArray list && list.Items.Any(item => item is HoconObject)
+                && (depth * 2) + LineOf(field).Length > MaxColumns)
+            {
+                text.Append(" = [\n");
+                Items(text, list, depth + 1);
+                text.Append(' ', depth * 2).Append("]\n");
+            }
+            else if (field.Value is not HoconObject { Fields.Count: > 0 } inner)
             {
                 text.Append(field.Value is HoconObject ? " " : " = ").Append(Line(field.Value)).Append('\n');
             }
@@ -69,6 +78,24 @@ public static class HoconWriter
                 text.Append(" {\n");
                 Fields(text, inner, depth + 1);
                 text.Append(' ', depth * 2).Append("}\n");
+            }
+        }
+    }
+
+    private static void Items(StringBuilder text, HoconArray list, int depth)
+    {
+        foreach (var item in list.Items)
+        {
+            text.Append(' ', depth * 2);
+            if (item is HoconObject body && (depth * 2) + Line(item).Length > MaxColumns)
+            {
+                text.Append("{\n");
+                Fields(text, body, depth + 1);
+                text.Append(' ', depth * 2).Append("}\n");
+            }
+            else
+            {
+                text.Append(Line(item)).Append('\n');
             }
         }
     }

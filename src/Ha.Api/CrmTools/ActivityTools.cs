@@ -83,7 +83,7 @@ internal static class ActivityTools
         if (options.Has("nodes"))
         {
             return new ToolOutcome.Print(string.Join('\n', context.Cib.Configuration.Nodes.Select(node => options.Has("bash-export")
-                ? $"export {node.Name}={node.Id}" : $"member node: {node.Name} ({node.Id})")));
+                ? $"export {node.Name}={node.Id}" : options.Has("quiet") ? node.Name : $"member node: {node.Name} ({node.Id})")));
         }
 
         if (options["status"] is { } given)

@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Api.Replies;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Layout;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Api.CrmTools;
@@ -25,8 +26,8 @@ internal static class AgentTools
     {
         ["crm_attribute"] = new Tool(AttributeTools.Options, AttributeTools.Attribute),
         ["crm_master"] = new Tool(AttributeTools.Options, AttributeTools.Promotion),
-        ["crm_standby"] = new Tool(AttributeTools.Options, AttributeTools.Standby),
-        ["crm_failcount"] = new Tool(AttributeTools.Options, AttributeTools.FailCount),
+        ["crm_standby"] = new Tool(AttributeTools.StandbyOptions, AttributeTools.Standby),
+        ["crm_failcount"] = new Tool(AttributeTools.FailCountOptions, AttributeTools.FailCount),
         ["attrd_updater"] = new Tool(AttributeTools.UpdaterOptions, AttributeTools.Updater),
         ["crm_node"] = new Tool(ClusterTools.NodeOptions, ClusterTools.Node),
         ["crm_resource"] = new Tool(ResourceTool.Options, ResourceTool.Decide),
@@ -62,7 +63,8 @@ internal static class AgentTools
                 [new CibChange.SetAttribute(one.Node, one.Name, one.Value, IsPermanent: false, "")],
             _ => [],
         };
-        if (changes.Select(change => RecordRegistry.WrittenBy(context.Cib, change))
+        if (changes.Where(change => !CibLayout.IsStore(change))
+            .Select(change => RecordRegistry.WrittenBy(context.Cib, change))
             .FirstOrDefault(one => one is { IsWritable: false }) is { } kind)
         {
             return new ToolOutcome.Fail(
@@ -71,7 +73,7 @@ internal static class AgentTools
 
         var setsOneValue = name != "cibadmin" && !changes.OfType<CibChange.SetConfiguration>().Any();
         return context.IsFromPackage && setsOneValue && outcome is ToolOutcome.Change { Wanted: var wanted }
-            ? ConfiguredValues.InsteadOf(wanted, context) ?? outcome : outcome;
+            ? ConfiguredValues.InsteadOf(wanted, context, PairIds.Of(options)) ?? outcome : outcome;
     }
 
     /// <summary>Returns the tool name under which this process was invoked; null if it is not the name of a

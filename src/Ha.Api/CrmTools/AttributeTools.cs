@@ -11,7 +11,7 @@ namespace Ha.Api.CrmTools;
 /// tools.</summary>
 internal static class AttributeTools
 {
-    /// <summary>The options of crm_attribute and its variants crm_master, crm_standby and crm_failcount.</summary>
+    /// <summary>The options of crm_attribute and crm_master.</summary>
     public static readonly IReadOnlyList<ToolOption> Options =
     [
         new("name", 'n', Required), new("attr-name", ' ', Required), new("update", 'v', Required),
@@ -23,6 +23,12 @@ internal static class AttributeTools
         new("id", 'i', Required), new("resource", 'r', Required), new("resource-id", ' ', Required),
         new("verbose", 'V', None), new("inhibit-policy-engine", '!', None),
     ];
+
+    /// <summary>The options of crm_standby.</summary>
+    public static readonly IReadOnlyList<ToolOption> StandbyOptions = Without("name", "attr-name", "resource", "resource-id");
+
+    /// <summary>The options of crm_failcount. Pacemaker's -n selects one operation, which a cleanup cannot.</summary>
+    public static readonly IReadOnlyList<ToolOption> FailCountOptions = Without("name", "attr-name", "id");
 
     /// <summary>The options of attrd_updater.</summary>
     public static readonly IReadOnlyList<ToolOption> UpdaterOptions =
@@ -44,20 +50,20 @@ internal static class AttributeTools
             return new ToolOutcome.Fail(ExitCode.Usage, "--lifetime must be reboot or forever.");
         }
 
+        if (type is not (null or "nodes" or "forever" or "status" or "reboot" or "crm_config" or "rsc_defaults" or "op_defaults"))
+        {
+            return new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not supported. Use nodes, status, crm_config, rsc_defaults or op_defaults.");
+        }
+
         if (options.Has("utilization"))
         {
             return Capacity(options, context, NodeOf(context, node));
         }
 
-        if (type is "crm_config" or "rsc_defaults" or "op_defaults" or "tickets"
+        if (type is "crm_config" or "rsc_defaults" or "op_defaults"
             || (type is null && node is null && !options.Has("lifetime") && !options.Has("promotion")))
         {
-            return type switch
-            {
-                null or "crm_config" => ClusterOption(options, context),
-                "tickets" => new ToolOutcome.Fail(ExitCode.Unknown, $"--type {type} is not supported."),
-                _ => Default(options, context, type),
-            };
+            return type is null or "crm_config" ? ClusterOption(options, context) : Default(options, context, type);
         }
 
         var isPromotion = options.Has("promotion");
@@ -72,6 +78,10 @@ internal static class AttributeTools
         var lifetime = options["lifetime"] ?? (isPromotion || type is "status" or "reboot" ? "reboot" : "forever");
         return OnNode(options, context, NodeOf(context, node), name, lifetime is "forever", IsQuiet(options));
     }
+
+    // Returns the options of a tool that works on one fixed attribute.
+    private static ToolOption[] Without(params string[] names) => [.. Options.ExceptBy(
+        [.. names, "type", "default", "promotion", "utilization", "set-name"], option => option.Name)];
 
     // Handles --utilization, which reads or sets a node's capacity. A value set with this option takes precedence over
     // the one in the configuration file.
@@ -168,7 +178,12 @@ internal static class AttributeTools
     {
         if (options.Has("refresh"))
         {
-            return new ToolOutcome.Print("");
+            return ToolOutcome.Of([.. EndOfDelays(context.Cib.Status)]);
+        }
+
+        if (options["delay"] is { } text && !IntervalText.TryParse(text, out _))
+        {
+            return new ToolOutcome.Fail(ExitCode.Usage, "--delay needs a duration, such as 5s.");
         }
 
         if (options["name"] is not { Length: > 0 } name)
@@ -196,7 +211,7 @@ internal static class AttributeTools
         if (value is null && !options.Has("delete"))
         {
             return options.Has("update-delay")
-                ? new ToolOutcome.Print("")
+                ? new ToolOutcome.Fail(ExitCode.Unknown, "--update-delay is not supported, because a delay is not stored. Add --delay to each update instead.")
                 : new ToolOutcome.Fail(ExitCode.Usage, "Specify --update, --delete or --query.");
         }
 
@@ -209,6 +224,15 @@ internal static class AttributeTools
         return delay > 0 && step is not ToolOutcome.Print && isKnown
             ? new ToolOutcome.Dampen(node, name, options.Has("delete") ? null : value, delay) : step;
     }
+
+    // Returns the changes that put all delayed values into effect.
+    private static IEnumerable<CibChange> EndOfDelays(Status status) =>
+        from state in status.Nodes
+        from pair in state.Attributes.SelectMany(set => set.Values)
+        where pair.Name.StartsWith(DampenedValues.Prefix, StringComparison.Ordinal)
+        let name = pair.Name[DampenedValues.Prefix.Length..]
+        from step in (NameValue[])[new(name, DampenedValues.Delayed(state, name)?.Value), new(pair.Name, null)]
+        select new CibChange.SetAttribute(state.Name, step.Name, step.Value, IsPermanent: false, CibChange.AgentReason);
 
     // Parses a delay such as "5", "5s", "500ms" or "1m" to seconds, rounded up.
     private static long DelayOf(string? text) =>
@@ -297,7 +321,8 @@ internal static class AttributeTools
         if (IsChange(options))
         {
             return CibUpdate.SetValue(
-                context, cib => CibEdit.Section(cib, section)!, "meta_attributes", name, options["update"] ?? options["attr-value"]);
+                context, cib => CibEdit.Section(cib, section)!, "meta_attributes", name, options["update"] ?? options["attr-value"],
+                PairIds.Of(options));
         }
 
         var configuration = context.Cib.Configuration;

@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using System.Xml.XPath;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Layout;
 using static Ha.Api.CrmTools.OptionValue;
 
 namespace Ha.Api.CrmTools;
@@ -32,8 +33,12 @@ internal static class CibAdmin
         {
             case "query":
                 return CibQuery.Run(options, CibUpdate.TextOf(context));
-            case "bump" or "upgrade":
-                return new ToolOutcome.Print("");
+            case "upgrade":
+                return new ToolOutcome.Print("Upgrade unnecessary: Schema is already the latest available");
+            case "bump":
+                return new ToolOutcome.Fail(ExitCode.Unknown, "--bump is not supported. The epoch is the revision, which rises only when the configuration changes.");
+            case "patch" when options.Has("xpath"):
+                return new ToolOutcome.Fail(ExitCode.Usage, "--patch cannot be combined with --xpath.");
             case "erase":
                 return new ToolOutcome.Fail(ExitCode.Refused, "--erase is not supported. Use 'ha apply' to replace the whole configuration.");
             case null:
@@ -43,11 +48,11 @@ internal static class CibAdmin
                     ExitCode.Refused, "The supplied command is considered dangerous. It deletes every matching element. Add --force to proceed.");
         }
 
-        var outcome = CibUpdate.Of(context, cib => Edit(options, context, cib));
+        var outcome = CibUpdate.Of(context, cib => EditBelowRoot(options, context, cib), usesLayout: true);
 
         // Pacemaker's epoch shows that a CIB was saved before a failover or a pause. Ours does not count such changes.
         var changesState = outcome is ToolOutcome.Change change
-            && change.All.Any(one => one is not CibChange.SetConfiguration);
+            && change.All.Any(one => one is not CibChange.SetConfiguration && !CibLayout.IsStore(one));
         return changesState && IsWholeCib(options, context)
             ? new ToolOutcome.Fail(
                 ExitCode.RevisionMoved,
@@ -60,6 +65,20 @@ internal static class CibAdmin
         options.LastOf(s_verbs) == "replace" && !options.Has("scope")
         && CibEdit.TryRead(options["xml-text"] ?? context.InputTexts?.FirstOrDefault() ?? "", out var given, out _)
         && given!.Name == "cib";
+
+    // A replacement or a patch brings the version of its file along, but a modification sets one on purpose.
+    private static ToolOutcome.Fail? EditBelowRoot(ToolOptions options, ToolContext context, XElement cib)
+    {
+        var before = string.Join(' ', cib.Attributes());
+        if (Edit(options, context, cib) is { } failure)
+        {
+            return failure;
+        }
+
+        return options.LastOf(s_verbs) == "modify" && string.Join(' ', cib.Attributes()) != before
+            ? new ToolOutcome.Fail(ExitCode.Refused, "The attributes of <cib>, such as admin_epoch, cannot be set, because HaCluster maintains them. Nothing was changed.")
+            : null;
+    }
 
     // Applies the requested edit to the XML in place. Returns null on success.
     private static ToolOutcome.Fail? Edit(ToolOptions options, ToolContext context, XElement cib)

@@ -5,6 +5,12 @@ using System.Xml.XPath;
 
 namespace Ha.Api.CrmTools;
 
+/// <summary>The IDs that a caller has chosen for a name-value pair and for its set; null to generate one.</summary>
+internal readonly record struct PairIds(string? Set, string? Pair)
+{
+    public static PairIds Of(ToolOptions options) => new(options["set-name"], options["id"]);
+}
+
 /// <summary>The XML edit operations of cibadmin. Each changes the document in place or returns an error. Based on
 /// cibadmin(8) and on the responses of Pacemaker 2.1.</summary>
 internal static class CibEdit
@@ -72,9 +78,46 @@ internal static class CibEdit
         if (configuration.Element(scope) is not { } found)
         {
             configuration.Add(found = new XElement(scope));
+            found.AddAnnotation(new CreatedSection());
         }
 
         return found;
+    }
+
+    /// <summary>Removes the sections that <see cref="Section"/> has created and that are still empty.</summary>
+    public static void RemoveUnusedSections(XElement cib) => cib.Elements("configuration").Elements()
+        .Where(one => !one.HasElements && one.Annotation<CreatedSection>() is not null).Remove();
+
+    /// <summary>Sets a name in an element's attribute sets of one kind, or deletes it if the value is null. A set with
+    /// a rule is changed only if the caller names it.</summary>
+    public static void SetPair(XElement owner, string kind, string name, string? value, PairIds ids)
+    {
+        var plain = owner.Elements(kind).Where(one => one.Element("rule") is null).ToList();
+        var set = ids.Set is null ? plain.FirstOrDefault()
+            : owner.Elements(kind).FirstOrDefault(one => IdOf(one) == ids.Set);
+        (set?.Element("rule") is null ? plain : [set]).Elements("nvpair")
+            .Where(pair => pair.Attribute("name")?.Value == name).Remove();
+        if (value is null)
+        {
+            return;
+        }
+
+        if (set is null)
+        {
+            set = new XElement(kind, new XAttribute("id", ids.Set ?? $"{IdOf(owner) ?? owner.Name}-{kind}"));
+            if (plain.Count > 0)
+            {
+                plain[^1].AddAfterSelf(set);
+            }
+            else
+            {
+                owner.AddFirst(set);
+            }
+        }
+
+        set.Add(new XElement(
+            "nvpair", new XAttribute("id", ids.Pair ?? $"{IdOf(set)}-{name}"), new XAttribute("name", name),
+            new XAttribute("value", value)));
     }
 
     /// <summary>Implements -C: adds the element to the parent. If the element is the section itself, adds its
@@ -138,7 +181,7 @@ internal static class CibEdit
         scope.Descendants(given.Name).FirstOrDefault(element => given.Attributes()
             .All(attribute => element.Attribute(attribute.Name)?.Value == attribute.Value))?.Remove();
 
-    /// <summary>Returns the elements that an XPath expression selects.</summary>
+    /// <summary>Returns the elements that an XPath expression selects. An attribute stands for its element.</summary>
     /// <exception cref="XPathException">The expression is invalid or takes too many steps.</exception>
     public static List<XElement> Find(XElement cib, string path, long maxSteps)
     {
@@ -148,7 +191,8 @@ internal static class CibEdit
         var elements = new List<XElement>();
         while (found is not null && found.MoveNext())
         {
-            if (found.Current?.UnderlyingObject is XElement element)
+            var match = found.Current?.UnderlyingObject;
+            if (((match as XAttribute)?.Parent ?? match) is XElement element && elements.LastOrDefault() != element)
             {
                 elements.Add(element);
             }
@@ -213,4 +257,6 @@ internal static class CibEdit
 
     private static string Shown(XElement element) =>
         IdOf(element) is { } id ? $"<{element.Name} id=\"{id}\">" : $"<{element.Name}>";
+
+    private sealed class CreatedSection;
 }

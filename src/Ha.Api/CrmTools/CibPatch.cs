@@ -41,6 +41,11 @@ internal static class CibPatch
             return Apply(root, after!) is { } refusal ? refusal : new ToolOutcome.Print(root.ToString());
         }
 
+        foreach (var name in options.Has("no-version") ? s_version : [])
+        {
+            after!.SetAttributeValue(name, before!.Attribute(name)?.Value);
+        }
+
         var patch = Between(before!, after!);
         patch?.Elements("version").Where(_ => options.Has("no-version")).Remove();
         return patch is not null
@@ -176,6 +181,9 @@ internal static class CibPatch
                     }
                 }
 
+                // Pacemaker's crm_diff counts the order of the attributes, which only the result shows.
+                var order = change.Elements("change-result").Elements().Attributes().Select(one => one.Name).ToList();
+                target.ReplaceAttributes(target.Attributes().OrderBy(one => order.IndexOf(one.Name)));
                 return true;
             default:
                 return false;

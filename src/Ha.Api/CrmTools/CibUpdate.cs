@@ -1,10 +1,10 @@
 using System.Xml.Linq;
-using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
+using Ha.InformationBase.Xml.Layout;
 
 namespace Ha.Api.CrmTools;
 
@@ -19,65 +19,80 @@ internal static class CibUpdate
         ["crm_config", "rsc_defaults", "op_defaults", "fencing-topology", "tags"];
 
     /// <summary>Returns the XML that <c>cibadmin --query</c> prints.</summary>
-    public static string TextOf(ToolContext context)
-    {
-        if (context.FileText is { } text)
-        {
-            return text;
-        }
-
-        var view = RecordRegistry.WithoutRecords(PacemakerView.Of(context.Cib));
-        return CibXmlWriter.Write(
-            view with { Configuration = PacemakerView.WithoutDefaultOperations(view.Configuration) },
-            context.IsFromDrbd ? CibDialect.DrbdHandler : CibDialect.Pacemaker21);
-    }
+    public static string TextOf(ToolContext context) => InLayout(GeneratedText(context), context);
 
     /// <summary>Returns the outcome of an edit, which changes the root element in place or returns an error.</summary>
-    public static ToolOutcome Of(ToolContext context, Func<XElement, ToolOutcome.Fail?> edit)
+    /// <param name="context">The cluster.</param>
+    /// <param name="edit">The edit.</param>
+    /// <param name="usesLayout">True if the caller names IDs. The edit then gets the XML of a query, and its result
+    /// becomes the <see cref="CibLayout"/>. Otherwise it gets the generated XML, which has all settings.</param>
+    public static ToolOutcome Of(ToolContext context, Func<XElement, ToolOutcome.Fail?> edit, bool usesLayout = false)
     {
-        if (!CibEdit.TryRead(TextOf(context), out var before, out var parseError))
+        var text = GeneratedText(context);
+        if (!CibEdit.TryRead(text, out var generated, out var parseError))
         {
             return new ToolOutcome.Fail(ExitCode.BadConfiguration, $"CIB_file: {parseError}");
         }
 
-        var after = new XDocument(new XElement(before!)).Root!;
-        return edit(after) ?? Finish(context, before!, after);
-    }
-
-    /// <summary>Sets a name in an element's attribute sets of one kind, or deletes it if the value is null.</summary>
-    public static ToolOutcome SetValue(
-        ToolContext context, Func<XElement, XElement> ownerIn, string kind, string name, string? value) =>
-            Of(context, cib =>
-    {
-        var owner = ownerIn(cib);
-        var sets = owner.Elements(kind).Where(set => set.Element("rule") is null).ToList();
-        sets.Elements("nvpair").Where(pair => pair.Attribute("name")?.Value == name).Remove();
-        if (value is not null)
+        usesLayout &= HasLayout(context);
+        var before = usesLayout ? XElement.Parse(InLayout(text, context)) : generated!;
+        var after = new XDocument(new XElement(before)).Root!;
+        if (edit(after) is { } failure)
         {
-            if (sets.Count == 0)
-            {
-                sets.Add(new XElement(kind, new XAttribute("id", $"{CibEdit.IdOf(owner) ?? owner.Name}-{kind}")));
-                owner.AddFirst(sets[0]);
-            }
-
-            sets[0].Add(new XElement(
-                "nvpair", new XAttribute("id", $"{CibEdit.IdOf(sets[0])}-{name}"), new XAttribute("name", name),
-                new XAttribute("value", value)));
+            return failure;
         }
 
-        return null;
-    });
-
-    private static ToolOutcome Finish(ToolContext context, XElement before, XElement after)
-    {
-        // The empty sections that CibEdit.Section created during the lookup are no change.
-        after.Element("configuration")?.Elements()
-            .Where(one => !one.HasElements && Section(before, one.Name.LocalName) is null).Remove();
+        CibEdit.RemoveUnusedSections(after);
         if (before.Elements().SequenceEqual(after.Elements(), XNode.EqualityComparer))
         {
             return new ToolOutcome.Print("");
         }
 
+        var outcome = Finish(context, before, after, Places(generated!, before, after));
+        return usesLayout ? WithLayout(outcome, context.Cib, after) : outcome;
+    }
+
+    /// <summary>Sets a name in an element's attribute sets of one kind, or deletes it if the value is null.</summary>
+    public static ToolOutcome SetValue(
+        ToolContext context, Func<XElement, XElement> ownerIn, string kind, string name, string? value,
+        PairIds ids = default)
+    {
+        return Of(context, Edit, usesLayout: value is not null && ids != default);
+
+        ToolOutcome.Fail? Edit(XElement cib)
+        {
+            CibEdit.SetPair(ownerIn(cib), kind, name, value, ids);
+            return null;
+        }
+    }
+
+    private static string GeneratedText(ToolContext context) => context.FileText
+        ?? CibView.Generated(context.Cib, context.IsFromDrbd ? CibDialect.DrbdHandler : CibDialect.Pacemaker21);
+
+    // DRBD's handler compares its constraint as text, and I/O is frozen until its change is committed.
+    private static bool HasLayout(ToolContext context) => context is { FileText: null, IsFromDrbd: false };
+
+    private static string InLayout(string generated, ToolContext context) =>
+        HasLayout(context) ? CibLayout.Show(generated, context.Cib.Configuration) : generated;
+
+    // The layout comes last, because a revision that meets a concurrent one is computed again from the old IDs. A mere
+    // change of state stores none, because an operator may set standby but not a record.
+    private static ToolOutcome WithLayout(ToolOutcome outcome, Cib cib, XElement written)
+    {
+        List<CibChange> changes = [.. (outcome as ToolOutcome.Change)?.All ?? []];
+        var isOnlyState = changes.Count > 0 && !changes.OfType<CibChange.SetConfiguration>().Any();
+        if (outcome is ToolOutcome.Fail || isOnlyState)
+        {
+            return outcome;
+        }
+
+        return CibView.StoreLayout(cib, changes, written) is { } layout
+            ? ToolOutcome.Of([.. changes, layout]) : outcome;
+    }
+
+    private static ToolOutcome Finish(
+        ToolContext context, XElement before, XElement after, Func<string, string, int?> placeOf)
+    {
         var (shown, edited, readError) = Read(before, after);
         if (shown is null || edited is null)
         {
@@ -85,14 +100,15 @@ internal static class CibUpdate
         }
 
         var present = context.Cib.Configuration;
+        var (unedited, _) = EditedOverrides.Separate(present, shown.Configuration, shown.Configuration);
         var (configured, overrides) = EditedOverrides.Separate(present, shown.Configuration, edited.Configuration);
-        var (next, problem) = EditedConfiguration.Apply(present, configured, Places(before, after));
+        var (next, problem) = EditedConfiguration.Apply(present, unedited, configured, placeOf);
         if (next is null || context.FileText is not null)
         {
             return next is null ? Invalid(problem) : new ToolOutcome.Rewrite(BumpVersion(after).ToString() + "\n");
         }
 
-        if (WhyReadOnly(shown, edited, after) is { } reason)
+        if ((WhyAclsAreReadOnly(before, after) ?? WhyReadOnly(shown, edited, after)) is { } reason)
         {
             return new ToolOutcome.Fail(ExitCode.Refused, reason);
         }
@@ -135,6 +151,11 @@ internal static class CibUpdate
 
     private static ToolOutcome.Fail Invalid(string problem) => new(ExitCode.BadConfiguration, $"{SchemaError}: {problem}");
 
+    // A cluster that was taken over still shows the ACLs that became its access options.
+    private static string? WhyAclsAreReadOnly(XElement before, XElement after) =>
+        AreSame(Section(before, "acls") ?? new XElement("acls"), Section(after, "acls") ?? new XElement("acls")) ? null
+            : "ACLs cannot be changed. Use the cluster options access-admins, access-operators and access-viewers.";
+
     private static string? WhyReadOnly(Cib shown, Cib edited, XElement after)
     {
         static IEnumerable<string> Nodes(Cib cib) =>
@@ -145,11 +166,6 @@ internal static class CibUpdate
         if (!Nodes(shown).SequenceEqual(Nodes(edited)))
         {
             return "cibadmin cannot add, remove or rename a node. Use 'ha node add' and 'ha node remove', or 'ha apply' with corosync.";
-        }
-
-        if (Section(after, "acls") is not null)
-        {
-            return "ACLs are not supported. Use the cluster options access-admins, access-operators and access-viewers.";
         }
 
         return after.Element("status") is null
@@ -210,17 +226,18 @@ internal static class CibUpdate
         return cib;
     }
 
-    // Returns the function that gives the former index of an unchanged element.
-    private static Func<string, string, int?> Places(XElement before, XElement after)
+    // Returns the function that gives an unchanged element's index in the generated XML.
+    private static Func<string, string, int?> Places(XElement generated, XElement before, XElement after)
     {
         static ILookup<(string, string?), (int Index, XElement Item)> Children(XElement cib) =>
             cib.Elements("configuration").Elements().SelectMany(section => section.Elements().Index())
                 .ToLookup(one => (one.Item.Parent!.Name.LocalName, CibEdit.IdOf(one.Item)));
 
-        var (old, now) = (Children(before), Children(after));
+        var (stored, old, now) = (Children(generated), Children(before), Children(after));
         return (section, id) => s_asWhole.Contains(section)
             ? AreSame(Section(before, section), Section(after, section)) ? 0 : null
-            : old[(section, id)].FirstOrDefault() is (var index, { } element)
+            : stored[(section, id)].FirstOrDefault() is (var index, not null)
+                && old[(section, id)].FirstOrDefault().Item is { } element
                 && AreSame(element, now[(section, id)].FirstOrDefault().Item) ? index : null;
     }
 

@@ -14,13 +14,14 @@ internal static class ConfiguredValues
 
     /// <summary>Returns the edit that replaces the change; null for state, and for names that no file
     /// accepts.</summary>
-    public static ToolOutcome? InsteadOf(CibChange change, ToolContext context)
+    public static ToolOutcome? InsteadOf(CibChange change, ToolContext context, PairIds ids)
     {
         ToolOutcome Set(string section, string key, string owner, string kind, string name, string? value) =>
             CibUpdate.SetValue(
                 context,
                 cib => CibEdit.Section(cib, section)!.Descendants().First(one => one.Attribute(key)?.Value == owner),
-                IsCapacity(name) ? "utilization" : kind, IsCapacity(name) ? name[Capacity.Length..] : name, value);
+                IsCapacity(name) ? "utilization" : kind, IsCapacity(name) ? name[Capacity.Length..] : name, value,
+                ids);
 
         return ImportedState.IsState(change) ? null : change switch
         {
@@ -32,7 +33,7 @@ internal static class ConfiguredValues
             CibChange.SetProperty set when PropertyCatalog.Cluster.Any(one => one.Name == set.Name) =>
                 CibUpdate.SetValue(
                     context, cib => CibEdit.Section(cib, "crm_config")!, "cluster_property_set",
-                    OptionNames.ToPacemaker21(set.Name), set.Value),
+                    OptionNames.ToPacemaker21(set.Name), set.Value, ids),
             _ => null,
         };
     }

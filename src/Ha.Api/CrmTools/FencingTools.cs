@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Xml.Linq;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling.CrmMon;
 using static Ha.Api.CrmTools.OptionValue;
 
@@ -26,8 +27,16 @@ internal static class FencingTools
     public static ToolOutcome Decide(ToolOptions options, ToolContext context)
     {
         var asked = options.LastOf("fence", "reboot", "unfence", "confirm", "history", "last", "list-registered");
+        if (options.All.FirstOrDefault(one => one.Name is "timeout" or "tolerance" or "delay"
+            && one.Value != "-1" && !IntervalText.TryParse(one.Value, out _)) is ({ } invalid, _))
+        {
+            return new ToolOutcome.Fail(ExitCode.Usage, $"--{invalid} needs a number of seconds.");
+        }
+
         switch (asked)
         {
+            case not null when options["output-as"] is not (null or "text" or "xml"):
+                return new ToolOutcome.Fail(ExitCode.Unknown, "Only text and XML are supported.");
             case not ("history" or "last") when options["output-as"] is not (null or "text"):
                 return new ToolOutcome.Fail(ExitCode.Unknown, "--output-as is supported only with --history and --last.");
             case "fence" or "reboot" when Seconds(options["delay"]) > 0:
@@ -52,10 +61,12 @@ internal static class FencingTools
         var records = context.Cib.Status.Fencing.Where(record => record.Target == node).ToList();
         if (records.Find(record => record.State == FencingState.Pending) is { } running)
         {
-            return new ToolOutcome.Fencing(null, running.Id);
+            // The success of an unfencing must not count as that of a fencing, nor the reverse.
+            return running.Action == "on" == (action == "on") ? new ToolOutcome.Fencing(null, running.Id)
+                : new ToolOutcome.Fail(ExitCode.Failed, $"The action '{running.Action}' is in progress for {node}, so '{action}' was not requested. Try again when it has finished.");
         }
 
-        var tolerance = Seconds(options["tolerance"]);
+        var tolerance = action == "on" ? 0 : Seconds(options["tolerance"]);
         if (records.Exists(record => record.State == FencingState.Succeeded && record.Action != "on"
             && record.CompletedAt >= context.ClusterNow - tolerance && tolerance > 0))
         {
@@ -100,7 +111,7 @@ internal static class FencingTools
         _ => "failed",
     };
 
-    /// <summary>Parses a number of seconds with an optional "s" suffix; 0 if the text is missing or invalid.</summary>
+    /// <summary>Parses a duration to whole seconds; 0 if the text is missing or invalid.</summary>
     public static long Seconds(string? text) =>
-        long.TryParse((text ?? "").TrimEnd('s'), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) ? seconds : 0;
+        IntervalText.TryParse(text ?? "", out var length) ? (long)Math.Ceiling(length.TotalSeconds) : 0;
 }

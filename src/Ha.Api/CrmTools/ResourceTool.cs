@@ -53,6 +53,8 @@ internal static class ResourceTool
             ("list-operations" or "list-all-operations", _) =>
                 ActivityTools.Operations(context, id, node, isAll: verb == "list-all-operations"),
             ("fail", _) => new ToolOutcome.Fail(ExitCode.Unknown, "--fail is not supported. HaCluster detects a failure when the resource's next monitor runs."),
+            ("restart", _) when options.Has("promoted") || options.Has("master") =>
+                new ToolOutcome.Fail(ExitCode.Unknown, "--restart cannot be limited to the promoted instance. Nothing was restarted."),
             ("wait", _) => Wait(options, null),
             ("clear", _) when id is null && options.Has("expired") =>
                 ResourceMoves.Clear(context, [.. all.Select(one => one.Id)], node, onlyExpired: true),

@@ -28,6 +28,11 @@ internal static class TicketTools
     {
         var id = options["ticket"];
         var known = context.Cib.Status.Tickets.FirstOrDefault(ticket => ticket.Id == id);
+        if (options.All.Count(one => one.Name == "set-attr") != options.All.Count(one => one.Name == "attr-value"))
+        {
+            return new ToolOutcome.Fail(ExitCode.Usage, "Each --set-attr needs one --attr-value.");
+        }
+
         if (ChangesOf(options, context.Now) is { Count: > 0 } changes)
         {
             return id is null
@@ -71,7 +76,8 @@ internal static class TicketTools
                 .OfType<TicketConstraint>().Where(one => known is null || one.Ticket == known.Id)
                 .Select(one => one.Id))),
             "info" or "details" => new ToolOutcome.Print(string.Join('\n', tickets.Select(ticket =>
-                $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"))),
+                $"{ticket.Id}\t{(ticket.IsGranted ? "granted" : "revoked")}{(ticket.IsStandby ? " [standby]" : "")}"
+                + (options.Has("details") ? $" ({string.Join(", ", ticket.AllAttributes().Select(pair => $"{pair.Key}={pair.Value}"))})" : "")))),
             _ => new ToolOutcome.Fail(ExitCode.Usage, "No supported operation was specified. Use an option such as --info, --grant or --revoke."),
         };
     }
@@ -81,6 +87,7 @@ internal static class TicketTools
     private static List<NameValue> ChangesOf(ToolOptions options, long now)
     {
         var changes = new List<NameValue>();
+        var values = new Queue<string>(options.All.Where(one => one.Name == "attr-value").Select(one => one.Value));
         foreach (var (option, value) in options.All)
         {
             switch (option)
@@ -99,10 +106,7 @@ internal static class TicketTools
                     changes.Add(new NameValue(value, null));
                     break;
                 case "set-attr":
-                    changes.Add(new NameValue(value, ""));
-                    break;
-                case "attr-value" when changes.Count > 0 && changes[^1].Value is "":
-                    changes[^1] = changes[^1] with { Value = value };
+                    changes.Add(new NameValue(value, values.Dequeue()));
                     break;
             }
         }

@@ -154,6 +154,10 @@ public static class PropertyCatalog
         && Suggestion.Nearest(
             dashed, Cluster.SelectMany(known => new[] { known.Name, known.Alias ?? known.Name })) is null;
 
+    /// <summary>Returns the current name of a cluster option or meta attribute, and any other name unchanged.</summary>
+    public static string CurrentName(string name) =>
+        Cluster.Concat(Meta).FirstOrDefault(known => known.Alias == name)?.Name ?? name;
+
     /// <summary>The limits for a resource's processes. Each is stored as the meta attribute limit-NAME.</summary>
     public static IReadOnlyList<PropertyDefinition> Limits { get; } =
     [

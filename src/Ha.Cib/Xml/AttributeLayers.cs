@@ -127,7 +127,7 @@ internal sealed record AttributeLayers(
         _ => new CibChange.SetMeta(Owner, Capacity + name, value, reason),
     };
 
-    private static bool IsLive(AttributeSet set) => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal);
+    public static bool IsLive(AttributeSet set) => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal);
 
     private static bool IsCapacity(NameValue pair) => pair.Name.StartsWith(Capacity, StringComparison.Ordinal);
 

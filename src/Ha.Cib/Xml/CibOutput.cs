@@ -10,6 +10,7 @@ internal sealed class CibOutput : IDisposable
 {
     private readonly XmlWriter _writer;
     private readonly HashSet<string> _ids = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _reserved = new(StringComparer.Ordinal);
 
     /// <summary>Creates a writer that appends to <paramref name="text"/>.</summary>
     public CibOutput(StringBuilder text, CibDialect dialect)
@@ -41,7 +42,16 @@ internal sealed class CibOutput : IDisposable
 
     /// <summary>Starts an element with a unique ID: <paramref name="wanted"/>, or a variant of it if that is taken or
     /// not a valid XML ID.</summary>
-    public CibOutput Open(string name, string wanted) => Open(name).Text("id", UniqueId(wanted));
+    public CibOutput Open(string name, string wanted) => Open(name).Text("id", UniqueId(wanted, IsNamedByUser(name)));
+
+    /// <summary>Keeps IDs free for the elements that users have named. Otherwise the operation monitor of the resource
+    /// db would take the ID of a resource db-monitor.</summary>
+    public void Reserve(IEnumerable<string> ids) => _reserved.UnionWith(ids);
+
+    /// <summary>True for an element whose ID is its name in the configuration.</summary>
+    public static bool IsNamedByUser(string element) => ResourceXml.IsResource(element)
+        || element is "tag" or "alert"
+        || (element.StartsWith("rsc_", StringComparison.Ordinal) && element != "rsc_expression");
 
     /// <summary>Ends the innermost open element.</summary>
     public void Close() => _writer.WriteEndElement();
@@ -104,11 +114,11 @@ internal sealed class CibOutput : IDisposable
             ? $"{(long)length.TotalSeconds}s"
             : $"{(long)length.TotalMilliseconds}ms";
 
-    private string UniqueId(string wanted)
+    private string UniqueId(string wanted, bool mayBeReserved)
     {
         var cleaned = Cleaned(wanted);
         var id = cleaned;
-        for (var number = 2; !_ids.Add(id); number++)
+        for (var number = 2; (!mayBeReserved && _reserved.Contains(id)) || !_ids.Add(id); number++)
         {
             id = $"{cleaned}-{number}";
         }

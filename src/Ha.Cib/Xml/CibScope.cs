@@ -1,6 +1,7 @@
 using System.Globalization;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Xml.Layout;
 
 namespace Ha.InformationBase.Xml;
 
@@ -20,7 +21,7 @@ internal sealed class CibScope(DiagnosticList diagnostics)
     /// IDs.</summary>
     public void Index(CibElement element)
     {
-        if (element["id"] is { } id && element.Name is not ("resource_ref" or "obj_ref" or "node"))
+        if (element["id"] is { } id && !LayoutMatching.IsReference(element.Name))
         {
             if (id.Length == 0)
             {

@@ -59,6 +59,14 @@ public static class CibXmlWriter
 
     private static void WriteConfiguration(CibOutput output, Configuration configuration)
     {
+        output.Reserve(
+        [
+            .. configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id),
+            .. configuration.Templates.Select(one => one.Id),
+            .. configuration.Constraints.Select(one => one.Id),
+            .. configuration.Tags.Select(one => one.Id),
+            .. configuration.Alerts.Select(one => one.Id),
+        ]);
         output.Open("configuration");
         Section(output, "crm_config", isWanted: true, () => AttributeSetXml.Write(
             output, "cluster_property_set", "cib-bootstrap-options", WithName(configuration)));

@@ -95,6 +95,11 @@ internal static class ClusterXml
                 scope.ExpectChildren(recipient);
             }
 
+            foreach (var pair in element.All("meta_attributes").SelectMany(set => set.All("nvpair")).Where(DisablesAlert))
+            {
+                scope.Warning("HA4015", pair, "this element disables an alert, which is not supported and is ignored", "delete the alert instead");
+            }
+
             var alert = new Alert
             {
                 Id = scope.Required(element, "id"),
@@ -120,6 +125,9 @@ internal static class ClusterXml
 
         return alerts.ToValueList();
     }
+
+    private static bool DisablesAlert(CibElement pair) =>
+        pair["name"] == "enabled" && BooleanText.IsFalse(pair["value"]);
 
     private static NodeKind KindOf(CibScope scope, CibElement element)
     {

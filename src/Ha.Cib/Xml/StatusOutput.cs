@@ -8,6 +8,11 @@ internal static class StatusOutput
 {
     private const int NoExitCode = -1;
 
+    // The exit code that Pacemaker records for a pending operation.
+    private const int UnknownExitCode = 193;
+
+    private const int UuidLength = 36;
+
     /// <summary>Writes a node_state element with the node's transient attributes and operation history.</summary>
     public static void Write(CibOutput output, NodeState node)
     {
@@ -83,6 +88,7 @@ internal static class StatusOutput
 
     private static void Write(CibOutput output, HistoryEntry entry)
     {
+        entry = output.IsForPacemaker21 ? WithMagic(entry) : entry;
         output.Open("lrm_rsc_op")
             .Text("id", entry.Id)
             .NonEmpty("operation_key", entry.OperationKey)
@@ -112,6 +118,23 @@ internal static class StatusOutput
             .Text("migrate_source", entry.MigrateSource)
             .Text("migrate_target", entry.MigrateTarget)
             .Close();
+    }
+
+    // Pacemaker's tools fail an assertion without transition-magic, and warn unless the key ends with 36 characters.
+    private static HistoryEntry WithMagic(HistoryEntry entry)
+    {
+        if (entry.TransitionMagic.Length > 0 || entry.TransitionKey.Split(':') is not [_, _, _, var owner] parts)
+        {
+            return entry;
+        }
+
+        var key = string.Join(':', [.. parts[..^1], owner.PadRight(UuidLength, '-')]);
+        var code = entry.ExitCode == NoExitCode ? UnknownExitCode : entry.ExitCode;
+        return entry with
+        {
+            TransitionKey = key,
+            TransitionMagic = string.Create(CultureInfo.InvariantCulture, $"{(int)entry.Status}:{code};{key}"),
+        };
     }
 
     // Pacemaker exits if it finds a feature set newer than its own.

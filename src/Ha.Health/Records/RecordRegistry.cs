@@ -8,6 +8,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
+using Ha.InformationBase.Xml.Layout;
 using Ha.Policy.Live;
 using Ha.Resources.Agents.Vip.Bgp;
 using static Ha.InformationBase.Records.RecordKind;
@@ -80,6 +81,7 @@ internal static class RecordRegistry
         {
             IsReadable = text => AdminEpoch.Parse(text) is not null,
         },
+        Option(CibLayout.Option, "cibadmin and 'ha takeover'", Permanent) with { IsReadable = CibLayout.IsReadable },
         Option(HostRecord.Prefix + "*", "the membership", "until the node is removed") with
         {
             IsReadable = text => HostRecord.Parse(text) is not null,

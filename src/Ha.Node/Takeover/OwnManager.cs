@@ -122,8 +122,10 @@ internal sealed class OwnManager(
         {
             var file = await import.Inspect(settings, checksHost: false, host.Cancel);
             var configuration = file.Configuration ?? throw new IOException(string.Join('\n', file.Diagnostics));
-            await Commit(new CibChange.SetConfiguration(
-                import.WithState(configuration), import.Text, 0, EditedConfiguration.TakeoverReason));
+            configuration = import.WithState(configuration);
+            await Commit(CibView.StoreLayout(configuration, XElement.Parse(snapshot.Cib))!);
+            await Commit(
+                new CibChange.SetConfiguration(configuration, import.Text, 0, EditedConfiguration.TakeoverReason));
         }
     }
 

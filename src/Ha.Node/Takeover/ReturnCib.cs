@@ -6,6 +6,7 @@ using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
+using Ha.InformationBase.Xml.Layout;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.Takeover;
@@ -47,6 +48,7 @@ internal static class ReturnCib
             root.Element("configuration")!.Add(old.Elements("configuration").Elements("acls"));
         }
 
+        CibLayout.Apply(root, cib.Configuration, hidesOwnSettings: false);
         root.SetAttributeValue(AdminEpoch.Attribute, adminEpoch + 1);
         return root.ToString();
     }

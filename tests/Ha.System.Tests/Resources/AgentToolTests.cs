@@ -115,7 +115,7 @@ public sealed class AgentToolTests
         + "exec=0ms): complete\n"
         + "db\t(ocf:heartbeat:pgsql):\t Promoted: db_notify_0 (node=n2, call=1, rc=0, last-rc-change=1970-01-01 00:00:00Z, "
         + "exec=0ms): pending")]
-    [InlineData("crm_ticket -L", "site\tgranted")]
+    [InlineData("crm_ticket -L", "site\tgranted (granted=true, standby=false)")]
     [InlineData("crm_ticket -t site -q", "State XML:\n\n<ticket_state id=\"site\" granted=\"true\" standby=\"false\" />")]
     [InlineData("crm_ticket -t site -G granted --quiet", "true")]
     [InlineData("crm_ticket -t site -G none", "105 crm_ticket: Ticket site has no attribute none.")]
@@ -130,6 +130,7 @@ public sealed class AgentToolTests
     [InlineData("stonith_admin --reboot=n1 --tag controld", "fence reboot n1")]
     [InlineData("stonith_admin -H *", "")]
     [InlineData("crm_resource --fail --resource db", "3 crm_resource: --fail is not supported. HaCluster detects a failure when the resource's next monitor runs.")]
+    [InlineData("crmadmin -N -q", "n1\nn2\nn3")]
     [InlineData("crmadmin -D", "Designated Controller is: n2")]
     [InlineData("crm_simulate -Z", "error option -Z is not supported")]
     [InlineData("crm_attribute -n hana_ha1_site_srHook_ROT -v SOK -t crm_config -s SAPHanaSR", "option hana_ha1_site_srHook_ROT=SOK")]

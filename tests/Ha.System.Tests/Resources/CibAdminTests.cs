@@ -57,6 +57,7 @@ public sealed class CibAdminTests
         { "-D|-X|<rsc_location id='l1' rsc='other'/>", 0, "//rsc_location[@id='l1']" },
         { "-D|-X|<rsc_location id='none'/>", 0, "//rsc_location[@id='l1']" },
         { "-D|--xpath|//rsc_location[@id='l1']", 0, "//constraints[not(*)]" },
+        { "-D|--xpath|//rsc_location/@score", 0, "//constraints[not(*)]" },
         { "-d|-A|//rsc_location", ExitCode.Refused, "" },
         { "-d|-f|-A|//rsc_location", 0, "//constraints[not(*)]" },
         { "-C|-o|constraints|-X|<rsc_location id='q' rsc='missing' node='n1' score='5'/>", ExitCode.BadConfiguration, "" },
@@ -129,11 +130,19 @@ public sealed class CibAdminTests
     }
 
     [Fact]
+    public void Without_versions_a_new_epoch_is_no_difference()
+    {
+        Assert.True(ToolOptions.TryParse(["--no-version"], CibPatch.Options, out var options, out _));
+        var context = Live(Cib.Empty) with { InputTexts = [Small, Small.Replace(" epoch=\"7", " epoch=\"8", StringComparison.Ordinal)] };
+        Assert.Equal(new ToolOutcome.Print(""), CibPatch.Diff(options, context));
+    }
+
+    [Fact]
     public void What_DRBDs_handler_asks_for_keeps_old_data_from_being_promoted()
     {
         var cib = Cluster();
         var change = Assert.IsType<CibChange.SetConfiguration>(Assert.IsType<ToolOutcome.Change>(
-            Decide($"-C|-o|constraints|-X|{Fence}", Live(cib))).Wanted);
+            Decide($"-C|-o|constraints|-X|{Fence}", Live(cib) with { IsFromDrbd = true })).All.Single());
         var next = CibChanges.Apply(cib, change).Cib;
         Assert.Equal(
             [new LocationBan("by-handler", "ms", "n2", true)], LocationFacts.Bans(next, 0).AsEnumerable());
@@ -150,7 +159,8 @@ public sealed class CibAdminTests
         var without = cib.Configuration with { Resources = cib.Configuration.Resources.Where(one => one.Id != "ms").ToValueList() };
         Assert.DoesNotContain(EditedConfiguration.WithCibadminConstraints(next.Configuration, without).Constraints, one => one.Id == "by-handler");
 
-        var gone = Assert.IsType<ToolOutcome.Change>(Decide("-D|-X|<rsc_location rsc='ms' id='by-handler'/>", Live(next)));
+        var gone = Assert.IsType<ToolOutcome.Change>(
+            Decide("-D|-X|<rsc_location rsc='ms' id='by-handler'/>", Live(next) with { IsFromDrbd = true }));
         Assert.Equal(cib.Configuration, CibChanges.Apply(next, gone.Wanted).Cib.Configuration);
     }
 
@@ -162,7 +172,7 @@ public sealed class CibAdminTests
     [InlineData("-M|-o|crm_config|-X|<nvpair id='cib-bootstrap-options-stonith-enabled' value='true'/>",
         "~ cluster.properties.fencing-enabled")]
     [InlineData("-D|-X|<rsc_location id='a-2'/>", "- constraints.location.a")] // the resource has its name
-    [InlineData("-M|-X|<cib admin_epoch='5'/>", "")]
+    [InlineData("-M|-X|<cib admin_epoch='5'/>", "107")]
     [InlineData("-D|-o|nodes|-X|<node id='2'/>", "107")]
     [InlineData("-C|-o|resources|-X|<primitive id='b' class='nonsense' type='cron'/>", "78")]
     [InlineData("-M|-X|<nvpair id='a-meta-target-role' value='Started'/>", "+ resources.a.meta")]

@@ -63,8 +63,54 @@ public sealed class PacemakerToolTests
     [InlineData("crm_mon --output-as=html", 3)]
     [InlineData("crm_mon --include=everything", 64)]
     [InlineData("cibadmin -D -A //lrm_resource", 107)]
+    [InlineData("cibadmin --bump", 3)]
+    [InlineData("cibadmin --patch --xpath //nodes -X <diff/>", 64)]
+    [InlineData("crm_attribute -t node -N n1 -n a -v b", 3)]
+    [InlineData("crm_resource -r dbs --restart --promoted", 3)]
+    [InlineData("attrd_updater -n ping --update-delay -d 5s", 3)]
+    [InlineData("attrd_updater -n ping -U 1 -d soon", 64)]
+    [InlineData("crm_ticket -t site -S owner", 64)]
+    [InlineData("stonith_admin --fence n2 --tolerance soon", 64)]
+    [InlineData("stonith_admin -H n2 --output-as html", 3)]
     public void What_cannot_be_done_fails(string line, int code) =>
         Assert.Equal(code, Assert.IsType<ToolOutcome.Fail>(Run(line)).ExitCode);
+
+    [Theory]
+    [InlineData("crm_standby", "-n")]
+    [InlineData("crm_failcount", "-n")]
+    [InlineData("crm_failcount", "--type")]
+    public void A_tool_for_one_attribute_has_no_option_to_name_another(string tool, string option) =>
+        Assert.False(ToolOptions.TryParse([option, "monitor"], AgentTools.Find(tool).Options, out _, out _));
+
+    [Fact]
+    public void The_value_of_a_ticket_attribute_may_come_first()
+    {
+        Run("crm_ticket -t site -v me -S owner");
+        Assert.Equal("me", Output("crm_ticket -t site -G owner"));
+    }
+
+    [Fact]
+    public void A_refresh_ends_the_delay_of_a_value()
+    {
+        Run("attrd_updater -N n2 -n later#ping -U", DampenedValues.Entry("0", long.MaxValue));
+        Run("attrd_updater --refresh");
+        var attributes = _context.Cib.Status.Find("n2")!.Attributes;
+        Assert.Equal(("0", null), (attributes.EffectiveValue("ping"), attributes.EffectiveValue("later#ping")));
+    }
+
+    [Theory]
+    [InlineData("on", FencingState.Pending, "--fence n2", typeof(ToolOutcome.Fail))]
+    [InlineData("reboot", FencingState.Pending, "--unfence n2", typeof(ToolOutcome.Fail))]
+    [InlineData("reboot", FencingState.Pending, "--fence n2", typeof(ToolOutcome.Fencing))]
+    [InlineData("off", FencingState.Succeeded, "--unfence n2 --tolerance 1min", typeof(ToolOutcome.Fencing))]
+    [InlineData("off", FencingState.Succeeded, "--fence n2 --tolerance 1min", typeof(ToolOutcome.Print))]
+    public void Fencing_and_unfencing_do_not_stand_in_for_each_other(
+        string action, FencingState state, string line, Type outcome)
+    {
+        var record = new FencingRecord { Id = "earlier", Target = "n2", Action = action, State = state };
+        SetStatus(_context.Cib.Status with { Fencing = [record] });
+        Assert.IsType(outcome, Run($"stonith_admin {line}"));
+    }
 
     [Fact]
     public void A_ban_lasts_for_its_lifetime_and_leaves_the_file_as_it_is()
@@ -185,17 +231,63 @@ public sealed class PacemakerToolTests
         Assert.NotEqual("2", Query().Root!.Attribute("dc-uuid")?.Value);
     }
 
-    [Fact, Requires(Need.Cibadmin), Trait("Tier", "full/integration")]
-    public void Pacemaker_accepts_the_CIB()
+    [Theory, Requires(Need.Cibadmin), Trait("Tier", "full/integration")]
+    [InlineData("crm_verify --live-check --verbose")]
+    [InlineData("crm_resource --why --resource db")]
+    [InlineData("crm_resource --list-all-operations")]
+    [InlineData("crm_mon --one-shot --operations --failcounts")]
+    [InlineData("crm_simulate --live-check --simulate")]
+    public async Task Pacemakers_tools_read_the_CIB_without_a_complaint(string line)
     {
         Run("crm_attribute -N n1 -n master-db -v 9");
         Run("crm_resource -r vip --ban -N n1 --lifetime P1W");
-        var cib = Query().ToString();
-        Assert.DoesNotMatch("\"(Master|1d)\"|live-", cib);
-        using var verify = Process.Start("/usr/sbin/crm_verify", ["--xml-text", cib]);
-        verify.WaitForExit();
-        Assert.Equal(0, verify.ExitCode);
+        Run("cibadmin -C -o constraints -X", "<rsc_order first='dbs' then='vip' kind='Optional' id='by-pcs'/>");
+        AddHistory();
+        Assert.DoesNotMatch("\"(Master|1d)\"|live-", Output("cibadmin -Q"));
+
+        using var folder = new AgentFolder();
+        await File.WriteAllTextAsync(folder.File("cib.xml"), Output("cibadmin -Q"));
+        var start = new ProcessStartInfo($"/usr/sbin/{line.Split(' ')[0]}", line.Split(' ')[1..])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["CIB_file"] = folder.File("cib.xml") },
+        };
+        using var tool = Process.Start(start)!;
+        var texts = await Task.WhenAll(tool.StandardError.ReadToEndAsync(), tool.StandardOutput.ReadToEndAsync());
+        await tool.WaitForExitAsync();
+        Assert.Equal(("", 0), (texts[0], tool.ExitCode));
     }
+
+    // Gives db a start, a monitor and a pending promotion, with transition keys as the coordinator writes them.
+    private void AddHistory()
+    {
+        static HistoryEntry Entry(int number, string operation, int seconds, OperationStatus status) => new()
+        {
+            Id = $"db_{operation}_{seconds * 1000}",
+            OperationKey = $"db_{operation}_{seconds * 1000}",
+            Operation = operation,
+            Interval = TimeSpan.FromSeconds(seconds),
+            TransitionKey = $"{number}:{number + 20}:0:T3",
+            CallId = status == OperationStatus.Pending ? -1 : number,
+            Status = status,
+        };
+
+        var history = new ResourceHistory
+        {
+            ResourceId = "db",
+            Agent = new AgentName("ocf", "pacemaker", "Stateful"),
+            Entries =
+            [
+                Entry(1, "start", 0, OperationStatus.Done), Entry(2, "monitor", 10, OperationStatus.Done),
+                Entry(3, "promote", 0, OperationStatus.Pending),
+            ],
+        };
+        var nodes = _context.Cib.Status.Nodes.Select(node => node with { History = node.Name == "n2" ? [history] : [] });
+        SetStatus(_context.Cib.Status with { Nodes = [.. nodes] });
+    }
+
+    private void SetStatus(Status status) => _context = _context with { Cib = _context.Cib with { Status = status } };
 
     private XDocument Query() => XDocument.Parse(Output("cibadmin -Q"));
 

@@ -107,5 +107,6 @@ internal sealed class SetsForm(ElementTable<ResourceSet> table) : ValueForm<Valu
             : (value.Select((set, index) => table.Import(
                 set.Id.Length > 0 ? set : set with { Id = IdOf(owner, index) }, owner, names).Element).ToValueList(), "");
 
-    private static string IdOf(string owner, int index) => $"{owner}-{index + 1}";
+    /// <summary>Returns the ID of a set that a file leaves without one.</summary>
+    public static string IdOf(string owner, int index) => $"{owner}-{index + 1}";
 }

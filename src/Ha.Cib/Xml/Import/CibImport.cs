@@ -52,7 +52,8 @@ public static class CibImport
             Nodes = nodes,
             Resources = resources.Resources,
             Templates = resources.Templates,
-            Constraints = ConstraintSection.Known.Import(imported.Constraints, known, notes),
+            Constraints =
+                [.. ConstraintSection.Known.Import(imported.Constraints, known, notes).Select(ImportedIds.Without)],
             ResourceDefaults = WithoutRetries(ImportedValues.Of(
                 imported.ResourceDefaults, PropertyCatalog.Meta, "rsc-defaults", "resource defaults", notes)),
             OperationDefaults = ImportedValues.Of(

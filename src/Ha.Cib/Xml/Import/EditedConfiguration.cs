@@ -19,34 +19,46 @@ public static class EditedConfiguration
 
     /// <summary>Returns the configuration after the edit.</summary>
     /// <param name="present">The current configuration.</param>
+    /// <param name="shown">The configuration read from the XML before the edit.</param>
     /// <param name="edited">The configuration read from the edited XML.</param>
     /// <param name="placeOf">Finds out whether an element is unchanged, given its section name and its ID. Returns the
     /// element's index in the current section, or null if the element is new or changed. To compare a whole section,
     /// the ID is empty, and 0 means unchanged.</param>
     /// <returns>The new configuration, or null and an error message if the edit is not supported.</returns>
     public static (Configuration? Configuration, string Problem) Apply(
-        Configuration present, Configuration edited, Func<string, string, int?> placeOf)
+        Configuration present, Configuration shown, Configuration edited, Func<string, string, int?> placeOf)
     {
         if (FindDuplicateId(edited) is { } id)
         {
             return (null, $"the id '{id}' is used twice");
         }
 
-        var notes = new ImportNotes();
+        var (notes, oldNotes) = (new ImportNotes(), new ImportNotes());
+        var unedited = Convert(present, shown, static (_, _) => null, oldNotes);
+        var next = UnseenValues.Keep(present, unedited, Convert(present, edited, placeOf, notes));
+
+        // The XML of a cluster that was taken over can still show a setting or an operation that has no effect.
+        var known = oldNotes.All.Where(note => note.Code is "HA4106" or "HA4118").Select(note => note.Message).ToList();
+        var problem = notes.All.FirstOrDefault(note => note.Code != OrderNote && !known.Contains(note.Message));
+        return problem is null ? (next, "") : (null, problem.Message);
+    }
+
+    private static Configuration Convert(
+        Configuration present, Configuration edited, Func<string, string, int?> placeOf, ImportNotes notes)
+    {
         var resources = ResourcesOf(present, edited, placeOf, notes);
         var names = new ImportedNames(present.Nodes, resources, edited.Tags);
         var tags = placeOf("tags", "") is null ? CibImport.TagsOf(edited, names, notes) : present.Tags;
         names = names with { Tags = tags };
-        var next = present with
+        return present with
         {
             Resources = resources.Resources,
             Templates = resources.Templates,
             Tags = tags,
             Nodes = [.. present.Nodes.Select(
                 node => placeOf("nodes", node.Id) is null ? NodeOf(node, edited, notes) : node)],
-            Alerts = [.. edited.Alerts.Select(
-                alert => present.Alerts.FirstOrDefault(old => old.Id == alert.Id) is { } old
-                ? placeOf("alerts", old.Id) is null ? alert with { RetryFor = old.RetryFor } : old : alert)],
+            Alerts = [.. edited.Alerts.Select(alert => placeOf("alerts", alert.Id) is { } place
+                ? present.Alerts[place] : WithOldRetries(alert, present))],
             ClusterName = edited.ClusterName.Length > 0 ? edited.ClusterName : present.ClusterName,
             Constraints = ConstraintsOf(present, edited, placeOf, names, notes),
             Properties = placeOf("crm_config", "") is null
@@ -62,9 +74,11 @@ public static class EditedConfiguration
             FencingLevels = placeOf("fencing-topology", "") is null
                 ? CibImport.LevelsOf(edited, names, notes) : present.FencingLevels,
         };
-        var problem = notes.All.FirstOrDefault(note => note.Code != OrderNote);
-        return problem is null ? (next, "") : (null, problem.Message);
     }
+
+    private static Alert WithOldRetries(Alert alert, Configuration present) =>
+        present.Alerts.FirstOrDefault(old => old.Id == alert.Id) is { } old
+            ? alert with { RetryFor = old.RetryFor } : alert;
 
     /// <summary>Returns <paramref name="next"/> plus the constraints that cibadmin created in
     /// <paramref name="present"/>, which survive applying a file. A constraint is dropped if the new configuration
@@ -192,7 +206,15 @@ public static class EditedConfiguration
             .ToDictionary(one => one.Id, StringComparer.Ordinal);
         return ConstraintSection.Known.InOrder([.. edited.Constraints.Where(one => converted.ContainsKey(one.Id))
             .Select(one => placeOf("constraints", one.Id) is { } place
-                ? present.Constraints[place] : WithCibadminOrigin(converted[one.Id]))]);
+                ? present.Constraints[place] : Changed(converted[one.Id], present))]);
+    }
+
+    // XML that differs only in its layout leaves the constraint as it is.
+    private static Constraint Changed(Constraint converted, Configuration present)
+    {
+        var changed = ImportedIds.Without(converted);
+        return present.Constraints.FirstOrDefault(old => old.Id == changed.Id) is { } old
+            && ImportedIds.Without(old) == changed ? old : WithCibadminOrigin(changed);
     }
 
     private static Resource WithCibadminOrigin(Resource one) => one with { Origin = OriginOf(one.Id) };

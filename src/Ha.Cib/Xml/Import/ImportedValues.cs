@@ -42,7 +42,7 @@ internal static class ImportedValues
                 kept.Add(set with
                 {
                     Id = isPlain ? plainId : set.Id == plainId ? $"{set.Id}-{kept.Count}" : set.Id,
-                    Rule = set.Rule is null ? null : ImportedRules.Normalize(set.Rule),
+                    Rule = set.Rule is null ? null : ImportedIds.Without(ImportedRules.Normalize(set.Rule)),
                     Values = values.ToValueList(),
                 });
             }
