@@ -49,8 +49,7 @@ push_difference() {
 
 revision() { cibadmin --query --no-children | grep -oP ' epoch="\K\d+'; }
 
-# The default operations that Pacemaker gets in a return are left out.
-configured_ids() { cibadmin --query --scope configuration | grep -v added-by-default | grep -oP ' id="\K[^"]+' | sort; }
+configured_ids() { cibadmin --query --scope configuration | grep -oP ' id="\K[^"]+' | sort; }
 
 # Runs a command, and fails if it writes to its standard error.
 is_quiet() { "$@" 2> error && ! grep . error; }
