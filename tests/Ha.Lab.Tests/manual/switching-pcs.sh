@@ -12,7 +12,7 @@ node attribute d1 rack=1
 node utilization d1 cpu=8
 node utilization d2 cpu=8
 resource defaults set create id=usual meta resource-stickiness=100 failure-timeout=600
-resource op defaults set create meta timeout=90 rule 'resource ::Dummy and op monitor'
+resource op defaults set create meta timeout=90 rule resource ::Dummy and op monitor
 stonith create power fence_lab 'pcmk_host_list=d1 d2 d3' op monitor interval=60
 resource create app ocf:heartbeat:Dummy fake=1 op monitor interval=20 OCF_CHECK_LEVEL=10 monitor interval=1min meta priority=5
 resource create app-monitor ocf:heartbeat:Dummy --no-default-ops
@@ -20,7 +20,7 @@ resource create store ocf:pacemaker:Stateful promotable notify=true
 resource utilization app cpu=1
 resource group add apps app app-monitor
 stonith level add 2 d1 power
-constraint location apps rule score=50 'rack eq 1 or date-spec weekdays=1-7'
+constraint location apps rule score=50 rack eq 1 or date-spec weekdays=1-7
 constraint colocation add apps with Promoted store-clone 100
 constraint order set store-clone action=promote set apps action=start setoptions kind=Optional
 alert create id=log path=/var/lib/pacemaker/note description=Notes options level=2 meta timeout=15
