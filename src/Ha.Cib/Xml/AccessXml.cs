@@ -39,7 +39,8 @@ internal static class AccessXml
             }
             else
             {
-                (kinds.Contains(Kind.Admin) ? admins : viewers).Add(name);
+                var isOneWord = name.IndexOfAny([' ', ',']) < 0;
+                (kinds.Contains(Kind.Admin) ? admins : viewers).Add(isOneWord ? name : $"'{name}'");
             }
         }
 

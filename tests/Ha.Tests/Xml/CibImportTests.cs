@@ -58,7 +58,7 @@ public sealed class CibImportTests
         """;
 
     [Theory]
-    [InlineData("true", "access-admins=alice access-viewers=@monitoring, carol fencing-enabled=true", 2)]
+    [InlineData("true", "access-admins=alice access-viewers='@Domain Users', carol fencing-enabled=true", 2)]
     [InlineData("false", "fencing-enabled=true", 1)]
     public void Access_rules_become_roles_as_far_as_they_fit(string enabled, string options, int warnings)
     {
@@ -73,7 +73,7 @@ public sealed class CibImportTests
                 <acl_role id="part"><acl_permission id="p3" kind="read" xpath="/cib"/><acl_permission id="p4" kind="deny" reference="db"/></acl_role>
                 <acl_role id="some"><acl_permission id="p5" kind="read" xpath="/cib"/><acl_permission id="p6" kind="write" reference="db"/></acl_role>
                 <acl_target id="alice"><role id="all"/><role id="look"/></acl_target>
-                <acl_group id="monitoring"><role id="look"/></acl_group>
+                <acl_group id="users" name="Domain Users"><role id="look"/></acl_group>
                 <acl_target id="carol"><role id="some"/></acl_target>
                 <acl_target id="dave"><role id="part"/></acl_target>
               </acls>
