@@ -20,7 +20,7 @@ internal sealed class TakenOverCluster
     public TakenOverCluster(string xml, bool hasLayout = true)
     {
         var former = PacemakerTools.Parse(xml);
-        var import = TakeoverImport.Of(former);
+        var import = TakeoverImport.Of(former, HostFencingTests.Plain);
         var configuration = import.WithState(Read(import.Text));
         Apply([.. import.State.OfType<CibChange.SetProperty>(), AdminEpoch.After(former, "")]);
         Apply(hasLayout ? [CibView.StoreLayout(configuration, XElement.Parse(xml))!] : []);
@@ -34,8 +34,8 @@ internal sealed class TakenOverCluster
 
     public XElement Query() => XElement.Parse(Assert.IsType<ToolOutcome.Print>(Run("cibadmin -Q")).Text);
 
-    public XElement Returned() => XElement.Parse(
-        ReturnCib.Of(Cib, new CorosyncConfiguration([], false, true, []), new SecretStore("/nonexistent", null)));
+    public XElement Returned() => XElement.Parse(ReturnCib.Of(
+        Cib, new CorosyncConfiguration([], false, true, []), new SecretStore("/nonexistent", null), HostFencingTests.Plain));
 
     /// <summary>Sends the difference to another CIB, as configuration management does.</summary>
     public ToolOutcome Push(XElement wanted)
