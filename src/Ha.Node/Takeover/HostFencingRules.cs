@@ -27,7 +27,8 @@ internal static class HostFencingRules
         }
 
         var timeout = WatchdogTimeout(configuration, host);
-        var option = new NameValue(PacemakerOption, HoconUnits.Show(timeout + Max(timeout, WatchdogPromise.MinHeadroom)));
+        var wait = timeout + Max(timeout, WatchdogPromise.MinHeadroom);
+        var option = new NameValue(PacemakerOption, HoconUnits.Show(wait));
         return completed with { Properties = With(WithoutWatchdogFencing(completed).Properties, "cib-bootstrap-options", option) };
     }
 
@@ -102,7 +103,8 @@ internal static class HostFencingRules
             }
 
             if (WatchdogPromise.IsUsable(cib.Configuration) && WatchdogPromise.Of(state) is null
-                && FencingDevices.ConfiguredAttempts(cib.Configuration, node).Any(level => level.Any(FencingDevices.IsWatchdog)))
+                && FencingDevices.ConfiguredAttempts(cib.Configuration, node)
+                    .Any(level => level.Any(FencingDevices.IsWatchdog)))
             {
                 yield return $"{node} has not reported a working watchdog";
             }
@@ -154,7 +156,8 @@ internal static class HostFencingRules
 
         yield return Difference(
             $"sbd stops, and the ha daemon feeds {device} instead, with a timeout of {HoconUnits.Show(WatchdogTimeout(configuration, host))}");
-        var least = (host.Node.Watchdog is null ? host.SbdTimeout : host.Node.WatchdogTimeout) + WatchdogPromise.MinHeadroom;
+        var timeout = host.Node.Watchdog is null ? host.SbdTimeout : host.Node.WatchdogTimeout;
+        var least = timeout + WatchdogPromise.MinHeadroom;
         if (WatchdogPromise.ConfiguredTimeout(configuration) is { Ticks: > 0 } wait && wait < least)
         {
             yield return Required(
@@ -209,11 +212,13 @@ internal static class HostFencingRules
         && KnownAgents.Primitives(configuration).Any(StorageFencing.IsDevice);
 
     private static bool KeepsWatchdogFencing(Configuration configuration, HostFencing host) =>
-        host is { IsDiskless: true, SbdWatchdog: not null } && WatchdogPromise.ToleratesOneFailure(VotesOf(configuration));
+        host is { IsDiskless: true, SbdWatchdog: not null }
+        && WatchdogPromise.ToleratesOneFailure(VotesOf(configuration));
 
     private static bool ReliesOnWatchdog(Configuration configuration) =>
         FencingDevices.All(configuration).Any(FencingDevices.IsWatchdog)
-        || configuration.Nodes.Any(node => !FencingDevices.All(configuration).Any(one => FencingDevices.CanFence(one, node.Name)));
+        || configuration.Nodes.Any(node =>
+            !FencingDevices.All(configuration).Any(one => FencingDevices.CanFence(one, node.Name)));
 
     private static Configuration WithoutWatchdogFencing(Configuration configuration) => configuration with
     {
@@ -252,12 +257,15 @@ internal static class HostFencingRules
     }
 
     private static ValueList<AttributeSet> With(ValueList<AttributeSet> sets, string id, NameValue pair) =>
-        sets is [var first, ..] ? [first with { Values = first.Values.Add(pair) }, .. sets.Skip(1)] : [AttributeSet.Of(id, [pair])];
+        sets is [var first, ..]
+            ? [first with { Values = first.Values.Add(pair) }, .. sets.Skip(1)]
+            : [AttributeSet.Of(id, [pair])];
 
     private static ValueList<AttributeSet> Without(ValueList<AttributeSet> sets, Func<NameValue, bool> isRemoved) =>
         [.. sets.Select(set => set with { Values = [.. set.Values.Where(pair => !isRemoved(pair))] })];
 
-    private static List<int> VotesOf(Configuration configuration) => [.. configuration.Nodes.Select(node => node.Votes)];
+    private static List<int> VotesOf(Configuration configuration) =>
+        [.. configuration.Nodes.Select(node => node.Votes)];
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 }

@@ -87,8 +87,9 @@ internal sealed class OwnManager(
         OutdatedFile.Record(call, file, revision: 1);
 
         var written = AgentInspection.SettingsIn(nodeFile);
-        HostPrograms.Require(nodeFile, SetupSteps.SaveSettings(
-            written, nodeFile, settings.Name, isEmbedded: false, HostFencingRules.NodeLines(former.Configuration, fencing)));
+        var lines = HostFencingRules.NodeLines(former.Configuration, fencing);
+        HostPrograms.Require(
+            nodeFile, SetupSteps.SaveSettings(written, nodeFile, settings.Name, isEmbedded: false, lines));
         HostPrograms.Require(settings.EnvironmentFile, PacemakerEnvironment.CopyTo(settings.EnvironmentFile));
         return Task.CompletedTask;
     }

@@ -13,7 +13,9 @@ public sealed class StandbyCopyTests
         """;
 
     private const string Ban = """
-        constraints.location.drbd-fence-by-handler-r0-mirror { rsc = mirror, role = Promoted, node = n1, score = -INFINITY }
+        constraints.location.drbd-fence-by-handler-r0-mirror {
+          rsc = mirror, role = Promoted, node = n1, score = -INFINITY
+        }
         """;
 
     [Theory]

@@ -65,7 +65,8 @@ internal static partial class SelinuxInspection
         string[] prefixes = [.. s_typePrefixes, .. units.Select(unit => $"{unit.Split('.', '@', '-')[0]}_t")];
         bool IsOurs(string type) => prefixes.Any(prefix => type.StartsWith(prefix, StringComparison.Ordinal));
         return log.Split('\n').Reverse().Select(Parse).OfType<Denial>()
-            .Where(one => one.AtSeconds > (now - s_recent).ToUnixTimeSeconds() && (IsOurs(one.Source) || IsOurs(one.Target)))
+            .Where(one => one.AtSeconds > (now - s_recent).ToUnixTimeSeconds())
+            .Where(one => IsOurs(one.Source) || IsOurs(one.Target))
             .GroupBy(one => one with { AtSeconds = 0, Program = "", Name = "" }).Take(MaxReported)
             .Select(same => Describe(same.First(), same.Count(), now));
     }
@@ -104,7 +105,8 @@ internal static partial class SelinuxInspection
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             var bytes = new byte[Math.Min(file.Length, MaxLogBytes)];
-            return Encoding.UTF8.GetString(bytes, 0, RandomAccess.Read(file.SafeFileHandle, bytes, file.Length - bytes.Length));
+            var count = RandomAccess.Read(file.SafeFileHandle, bytes, file.Length - bytes.Length);
+            return Encoding.UTF8.GetString(bytes, 0, count);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
