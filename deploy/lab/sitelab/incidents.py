@@ -102,7 +102,10 @@ def powered_off(cluster: Cluster, runs: int) -> Iterator[str]:
 def powered_off_early(cluster: Cluster, _runs: int) -> Iterator[str]:
     default = cluster.on("d1", "sed -n 's/^lost-after *= *//p' /etc/ha/nodes.conf").strip()
     set_lost_after(cluster, f"{LONG_LOST_AFTER_S}s")
+    first = cluster.settled_active()
     outage_s = power_off(cluster, EARLY_LIMIT_S)
+    # The same host fails again, because the node that has just booted may not have verified the others' devices yet.
+    cluster.on(first, f"ha move service --to {first} --yes --wait={LIMIT_S}s")
     exited_s = power_off(cluster, EARLY_LIMIT_S, closes_connections=True)
     set_lost_after(cluster, default)
     yield f"failed over with lost-after = {LONG_LOST_AFTER_S}s; outage {outage_s:.2f} s"
