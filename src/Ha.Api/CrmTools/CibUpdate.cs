@@ -13,7 +13,8 @@ internal static class CibUpdate
 {
     public const string SchemaError = "Call failed: Update does not conform to the configured schema";
 
-    private const string UnknownElement = "HA4015";
+    // The warnings about an element that the reader ignores.
+    private static readonly string[] s_ignored = ["HA4015", "HA4068"];
 
     private static readonly string[] s_asWhole =
         ["crm_config", "rsc_defaults", "op_defaults", "fencing-topology", "tags"];
@@ -211,7 +212,7 @@ internal static class CibUpdate
         var (old, now) = (new DiagnosticList(), new DiagnosticList());
         var shown = CibXmlReader.Read(before.ToString(), EditedConfiguration.Source, old);
         var edited = CibXmlReader.Read(after.ToString(), EditedConfiguration.Source, now);
-        var unknown = now.Items.Where(one => one.Code == UnknownElement).Select(one => one.Message)
+        var unknown = now.Items.Where(one => s_ignored.Contains(one.Code)).Select(one => one.Message)
             .Except(old.Items.Select(one => one.Message));
         var error = now.Items.FirstOrDefault(one => one.Severity == Severity.Error)?.Message
             ?? unknown.FirstOrDefault()?.Replace(" and is ignored", ". Nothing was changed.", StringComparison.Ordinal) ?? "";

@@ -92,7 +92,7 @@ internal static class ClusterXml
             var timeout = meta.SelectMany(set => set.Values).FirstOrDefault(pair => pair.Name == "timeout").Value;
             foreach (var recipient in element.All("recipient"))
             {
-                scope.ExpectChildren(recipient);
+                ReportOwnOptions(scope, recipient);
             }
 
             foreach (var pair in element.All("meta_attributes").SelectMany(set => set.All("nvpair")).Where(DisablesAlert))
@@ -124,6 +124,18 @@ internal static class ClusterXml
         }
 
         return alerts.ToValueList();
+    }
+
+    // pcs leaves an empty set behind when it removes the last option.
+    private static void ReportOwnOptions(CibScope scope, CibElement recipient)
+    {
+        scope.ExpectChildren(recipient, "meta_attributes", "instance_attributes");
+        foreach (var pair in recipient.Children.SelectMany(set => scope.Resolve(set)?.All("nvpair") ?? []))
+        {
+            scope.Warning(
+                "HA4068", pair, "an option of a single recipient is not supported and is ignored",
+                "set it on the alert, and give the recipient an alert of its own if the others need another value");
+        }
     }
 
     private static bool DisablesAlert(CibElement pair) =>

@@ -29,7 +29,8 @@ internal static class PacemakerCheck
 
         if (!isEmbedded && !inheritsResources)
         {
-            throw new IOException("Pacemaker is running on this host, and it would manage the same corosync cluster as ha. To replace Pacemaker, run 'ha takeover'");
+            throw new IOException("Pacemaker is running on this host, and it would manage the same corosync cluster as ha. To replace Pacemaker, run 'ha takeover'. "
+                + "If you have done that already, run 'systemctl mask --now pacemaker'");
         }
 
         warn("Pacemaker is running on this host. If it manages the same resources as ha, those resources can be started twice. Stop either Pacemaker or ha.");

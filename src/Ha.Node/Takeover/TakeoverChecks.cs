@@ -66,7 +66,7 @@ internal static class TakeoverChecks
         .Select(one => one switch
         {
             { Code: "HA2138" } => Required(TextOf(one), WithWatchdog),
-            { Code: "HA2147" or "HA2148" } => Required(TextOf(one), one.Fix),
+            { Code: "HA2147" or "HA2148" or "HA4068" } => Required(TextOf(one), one.Fix),
             { Code: "HA2232" } => Unsupported(TextOf(one)),
             { Severity: Severity.Error } or { Code: "HA2155" } or { PreventsTakeover: true } =>
                 Required(TextOf(one), one.Fix),

@@ -1,3 +1,5 @@
+using System.Xml.Linq;
+using Ha.Api.CrmTools;
 using Ha.Cli.Commands.Config;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
@@ -34,6 +36,29 @@ public sealed class TakeoverCheckTests
             ],
             KnownAgents.Of(cib.Configuration));
         Assert.Equal((verdict, status), (reply.Verdict, reply.Agents[^1].Status));
+    }
+
+    [Theory]
+    [InlineData("instance_attributes", "", "ready")]
+    [InlineData("instance_attributes", "<nvpair id='p' name='trap_community' value='x'/>", "changes-needed")]
+    [InlineData("meta_attributes", "<nvpair id='p' name='timeout' value='5s'/>", "changes-needed")]
+    public void An_option_of_one_recipient_prevents_a_takeover_and_cannot_be_added(
+        string set, string pair, string verdict)
+    {
+        string CibWith(string pairs) => $"""
+            <cib validate-with="pacemaker-3.9"><configuration>
+              <crm_config/><nodes><node id="1" uname="n1"/></nodes><resources/><constraints/>
+              <alerts><alert id="a" path="/bin/true"><recipient id="r" value="x">
+                <{set} id="s">{pairs}</{set}>
+              </recipient></alert></alerts>
+            </configuration></cib>
+            """;
+        var diagnostics = new DiagnosticList();
+        PacemakerTools.Parse(CibWith(pair), diagnostics);
+        Assert.Equal(verdict, new TakeoverCheckReply("n1", [.. TakeoverChecks.OfFile(diagnostics.Items)], []).Verdict);
+
+        var outcome = new TakenOverCluster(CibWith("")).Push(XElement.Parse(CibWith(pair)));
+        Assert.Equal(pair.Length > 0, outcome is ToolOutcome.Fail);
     }
 
     [Fact]
