@@ -1,5 +1,5 @@
 """PostgreSQL under ha on three Debian hosts, with clients that write and an observer outside the cluster. Used by
-tiebreak, bucket, patchday and convert."""
+tiebreak, bucket, patchday, convert and restarts."""
 
 import json
 import os

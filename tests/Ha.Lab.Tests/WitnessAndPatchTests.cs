@@ -29,6 +29,19 @@ public sealed class WitnessAndPatchTests
         Assert.True(code == 0, $"from {commit}: {output}");
     }
 
+    [Theory, FromRelease(ReleasedBuild.Commit), Requires(Need.Lab, Need.ManualHosts)]
+    public void The_last_release_upgrades_with_apt_under_load_and_fails_over_while_mixed(string commit) =>
+        Restart("--old", $"{ReleasedBuild.Prepare(commit)}/ha.deb");
+
+    [Fact, Requires(Need.Lab, Need.ManualHosts)]
+    public void Twenty_restarts_on_a_quarter_of_a_core_reset_no_host() => Restart("--starved", "20");
+
+    private static void Restart(params string[] options)
+    {
+        var (code, output) = Lab.Script("restarts", ["--name", Lab.NewPrefix(), .. options]);
+        Assert.True(code == 0, output);
+    }
+
     private static void Play(string script, string[] options)
     {
         var (code, output) = Lab.Script(script, ["--name", Lab.NewPrefix(), "--lost-after", "8s", .. options]);

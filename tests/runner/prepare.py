@@ -61,7 +61,7 @@ ROOTS = {
     "benchmarks": (DEBIAN_12,),
 }
 # The constants of ReleasedBuild.cs that name the releases which an area upgrades from.
-RELEASES = {"lab": "Commit", "databases": "Commit", "witness": "BeforeNodeKeys"}
+RELEASES = {"lab": ["Commit"], "databases": ["Commit"], "witness": ["BeforeNodeKeys", "Commit"]}
 
 
 def debian_packages(areas: Iterable[str]) -> list[str]:
@@ -77,8 +77,7 @@ def steps_for(suite: Suite) -> dict[str, Work]:
         steps["MinIO from conda-forge"] = conda.MINIO.install
     if suite.area == "packages":
         steps["glibc 2.28 from conda-forge"] = conda.OLD_LIBRARIES.install
-    if suite.area in RELEASES:
-        commit = _release(RELEASES[suite.area])
+    for commit in map(_release, RELEASES.get(suite.area, [])):
         steps[f"build of release {commit}"] = _release_build(commit)
     return steps
 

@@ -68,6 +68,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private bool _wasActive;
     private bool _wasUnwritable;
     private bool _isWatchdogExpiring;
+    private bool _isWatchdogExtended;
     private bool _isTicking;
     private bool _hasPublishedStopped;
 
@@ -108,6 +109,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _stopReason = stop.Reason;
                 _log.Warning($"Stopping all resources on this node because {stop.Reason}.");
                 StopLocally();
+                break;
+            case ExecutorMessage.WatchdogExtended:
+                _isWatchdogExtended = true;
                 break;
             case ExecutorMessage.WatchdogExpiring:
                 _isWatchdogExpiring = _view is { IsActive: false };

@@ -23,6 +23,7 @@ public sealed partial class ExecutorActor
         var inputs = new LeaveInputs(view, _localCib, isBusy, default, Context.Now, Now)
         {
             IsJoining = view.Cib.Status.Find(_self)?.Incarnation != Incarnation,
+            HasShortWatchdog = _ports.Watchdog is not null && !_isWatchdogExtended,
         };
         switch (_leave.Next(inputs))
         {

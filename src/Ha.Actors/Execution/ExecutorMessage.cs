@@ -27,6 +27,9 @@ public abstract record ExecutorMessage
     /// <summary>The watchdog is about to reset the host. Stopping the resources prevents that.</summary>
     internal sealed record WatchdogExpiring : ExecutorMessage, IUrgent;
 
+    /// <summary>The watchdog allows for the restart that this daemon has announced.</summary>
+    internal sealed record WatchdogExtended : ExecutorMessage;
+
     internal sealed record Ended(string OperationId, AgentResult Result) : ExecutorMessage;
 
     internal sealed record StopSecondCopy(Primitive Primitive) : ExecutorMessage;

@@ -32,6 +32,9 @@ public sealed record LeaveInputs(
 
     /// <summary>True if the node report of this incarnation, which deletes the history, is not committed yet.</summary>
     public bool IsJoining { get; init; }
+
+    /// <summary>True if this node has a watchdog that does not allow for a slow restart yet.</summary>
+    public bool HasShortWatchdog { get; init; }
 }
 
 /// <summary>The next step of a shutdown.</summary>
@@ -120,6 +123,7 @@ public static class LeaveMachine
         if (request.KeepsResources)
         {
             return isFencing || IsHandingOver(inputs) || DelaysRestart(request, inputs)
+                || AwaitsWatchdog(request, inputs)
                 ? new LeaveStep.Wait()
                 : new LeaveStep.End(IsClean: true, "")
                 {
@@ -218,6 +222,11 @@ public static class LeaveMachine
 
     private static bool DelaysRestart(LeaveRequest request, LeaveInputs inputs) =>
         IsMigrating(request, inputs) || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace);
+
+    // The watchdog is extended only after the announcement and a longer promise have been committed.
+    private static bool AwaitsWatchdog(LeaveRequest request, LeaveInputs inputs) =>
+        inputs is { HasShortWatchdog: true, HasAnnounced: true, IsJoining: false, View.IsActive: true }
+        && inputs.Now - request.At < s_epochGrace;
 
     // A new daemon would not know of a live migration from this node, and would skip its remaining steps.
     private static bool IsMigrating(LeaveRequest request, LeaveInputs inputs) => inputs.View.IsActive

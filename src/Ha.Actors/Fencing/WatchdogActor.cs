@@ -55,6 +55,8 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// an older release do not acknowledge heartbeats, and the node would reset although it is healthy.</para>
 /// <para>With corosync, the promise is longer for a while after the loss of another host, whose link may be flapping.
 /// Only the recovery from a second failure waits for that.</para>
+/// <para>A daemon that has announced its restart makes a longer promise. Once that is committed, it extends the
+/// device's timeout, and the executor lets it exit. Otherwise a slow start would reset a healthy host.</para>
 /// <para>The promise is withdrawn in maintenance mode, while it can still be committed. Otherwise stopping the daemons
 /// of a paused cluster would reset the hosts.</para>
 /// </remarks>
@@ -83,6 +85,10 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     private bool _wasActive;
     private ExecutorIdle? _lastIdle;
     private bool _isProposing;
+    /// <summary>True once this daemon has announced its restart. Invariant: it stays true, because the device may
+    /// have a longer timeout than the usual promise allows.</summary>
+    private bool _isRestarting;
+    private bool _isReadyForRestart;
     /// <summary>The time since which the watchdog has not been fed; null while it is.</summary>
     private TimeSpan? _starvingSince;
     /// <summary>The time since which this node's fencing has been pending; null while it is not.</summary>
@@ -177,7 +183,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         _proposed.RemoveAll(promise => promise == Promised);
-        if (before is not null && Promised is null)
+        if (before is not null && Promised != before && (Promised is null || _isRestarting))
         {
             SavePromise();
         }
@@ -193,6 +199,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         if (Promised is not null && DesiredPromise(view.Cib) is null)
         {
             UpdatePromise(null);
+        }
+
+        _isRestarting |= HasJoined && DaemonGraceReport.IsRestarting(view.Cib.Status.Find(_self));
+        if (_isRestarting && !_isReadyForRestart)
+        {
+            Tick();
         }
     }
 
@@ -217,6 +229,12 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             IsBeingFenced = IsBeingFenced(),
         };
         Feed(view);
+        if (_isRestarting && !_isReadyForRestart && _starvingSince is null && WatchdogChecks.MayExtend(view))
+        {
+            watchdog.Feeder.ExtendForRestart();
+            _isReadyForRestart = true;
+            Context.Parent.Tell(new ExecutorMessage.WatchdogExtended());
+        }
 
         // The executor may be waiting for a new epoch. Most of the remaining time is needed for the stops.
         if (promise is not null && Context.Now - _starvingSince >= watchdog.Feeder.Timeout * ShareBeforeStops)
@@ -287,7 +305,9 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         var shortest = EngineTiming.ShortestWatchdogPromise(
             watchdog.Feeder.Timeout, _view!.DetectionTime, Context.Now - _hostLostAt < EngineTiming.FlapMemory);
         shortest += needsStore ? EngineTiming.ExtraForClaim(_view.DetectionTime) : TimeSpan.Zero;
-        return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null : wanted < shortest ? shortest : wanted;
+        var allowance = _isRestarting ? WatchdogChecks.RestartAllowance : TimeSpan.Zero;
+        return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null
+            : (wanted < shortest ? shortest : wanted) + allowance;
     }
 
     private void Feed(WatchdogView view)
@@ -318,11 +338,11 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
     // is none.
     private TimeSpan? PromiseInForce()
     {
-        // A daemon that exits in maintenance mode withdraws its promise and deletes its record. The next daemon's log
-        // may not show that withdrawal as committed yet.
-        var isWithdrawn = _inherited is null && _view is { } view && view.Cib.Status.Find(_self) is { } state
-            && !IsOwn(state) && MaintenanceRules.IsNodeInMaintenance(view.Cib, _self);
-        var known = ((TimeSpan?[])[_inherited, isWithdrawn ? null : Promised]).OfType<TimeSpan>().Concat(
+        // The log may not show the previous daemon's last change as committed yet. That is the longer promise in its
+        // record, or a withdrawal in maintenance mode, which deletes the record.
+        var isOutdated = _view is { } view && view.Cib.Status.Find(_self) is { } state && !IsOwn(state)
+            && (_inherited is not null || MaintenanceRules.IsNodeInMaintenance(view.Cib, _self));
+        var known = ((TimeSpan?[])[_inherited, isOutdated ? null : Promised]).OfType<TimeSpan>().Concat(
             _proposed).ToList();
         return known.Count == 0 ? null : known.Min();
     }

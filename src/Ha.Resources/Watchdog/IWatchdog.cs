@@ -7,6 +7,10 @@ public interface IWatchdog : IDisposable
     /// <summary>Feeds the watchdog, which restarts its timer.</summary>
     void Feed();
 
+    /// <summary>Changes the timeout, which also feeds the watchdog. It lasts until the device is opened again.</summary>
+    /// <returns>False if the device keeps its timeout, because it does not support the new one.</returns>
+    bool TrySetTimeout(TimeSpan timeout);
+
     /// <summary>Disarms the watchdog. Without this call, the timer keeps running after the daemon exits and resets the
     /// host.</summary>
     void Disarm();

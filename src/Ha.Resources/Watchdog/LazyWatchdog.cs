@@ -11,6 +11,9 @@ public sealed class LazyWatchdog(Func<IWatchdog> open) : IWatchdog
     public void Feed() => (_device ??= open()).Feed();
 
     /// <inheritdoc/>
+    public bool TrySetTimeout(TimeSpan timeout) => _device?.TrySetTimeout(timeout) is true;
+
+    /// <inheritdoc/>
     public void Disarm() => _device?.Disarm();
 
     /// <inheritdoc/>

@@ -28,6 +28,18 @@ public static class WatchdogChecks
     /// <summary>The watchdog timeout of a node whose node.conf does not set one.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>The watchdog timeout between a daemon that restarts and its successor.</summary>
+    public static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How much longer the promise of a daemon that restarts is. Its successor has this long to rejoin. It is
+    /// twice <see cref="RestartTimeout"/>, because opening the device starts that timeout once more.</summary>
+    public static readonly TimeSpan RestartAllowance = 2 * RestartTimeout;
+
+    /// <summary>True if a daemon that restarts may set <see cref="RestartTimeout"/> without breaking the promise that
+    /// is in force.</summary>
+    public static bool MayExtend(WatchdogView view) => view.Promise is not { } promise
+        || IsInTime(promise, view.SinceContact, RestartAllowance);
+
     /// <summary>True if the watchdog should be fed. A node that has lost quorum and could not stop its resources is
     /// reset, unless <c>no-quorum-policy</c> lets it continue. With watchdog fencing, feeding stops early enough that
     /// the reset happens before other nodes assume it has.</summary>

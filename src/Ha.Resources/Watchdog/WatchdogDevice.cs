@@ -15,12 +15,16 @@ public sealed class WatchdogDevice : IWatchdog
 
     // A FileStream is used because RandomAccess rejects non-seekable files such as this device.
     private readonly FileStream _file;
+    private readonly TimeoutSetter _setTimeout;
 
-    private WatchdogDevice(SafeFileHandle file, TimeSpan timeout) =>
-        (_file, Timeout) = (new FileStream(file, FileAccess.Write, bufferSize: 0), timeout);
+    private WatchdogDevice(SafeFileHandle file, TimeSpan timeout, TimeoutSetter setTimeout) =>
+        (_file, Timeout, _setTimeout) = (new FileStream(file, FileAccess.Write, bufferSize: 0), timeout, setTimeout);
+
+    // Returns the errno, or 0 and the timeout that the driver chose.
+    internal delegate (int Error, int Seconds) TimeoutSetter(SafeFileHandle file, int seconds);
 
     /// <summary>The timeout that the driver actually set. Some drivers support only certain values.</summary>
-    public TimeSpan Timeout { get; }
+    public TimeSpan Timeout { get; private set; }
 
     /// <summary>Opens the device, which starts its timer.</summary>
     /// <param name="path">The device path, such as /dev/watchdog.</param>
@@ -33,15 +37,13 @@ public sealed class WatchdogDevice : IWatchdog
         Open(path, timeout, mayDisarm, static (file, seconds) =>
             (Libc.ioctl(file, SetTimeout, ref seconds) == 0 ? 0 : Marshal.GetLastPInvokeError(), seconds));
 
-    // setTimeout returns the errno, or 0 and the timeout that the driver chose.
-    internal static WatchdogDevice Open(
-        string path, TimeSpan timeout, bool mayDisarm, Func<SafeFileHandle, int, (int Error, int Seconds)> setTimeout)
+    internal static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm, TimeoutSetter setTimeout)
     {
         var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         var (error, seconds) = setTimeout(file, (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds)));
         if (error != 0)
         {
-            using var refused = new WatchdogDevice(file, timeout);
+            using var refused = new WatchdogDevice(file, timeout, setTimeout);
             if (error == NotThisKindOfDevice)
             {
                 throw new IOException($"{path} is not a watchdog device");
@@ -57,11 +59,31 @@ public sealed class WatchdogDevice : IWatchdog
                 + "See the driver's documentation for the timeouts that it supports");
         }
 
-        return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds));
+        return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds), setTimeout);
     }
 
     /// <inheritdoc/>
     public void Feed() => _file.Write([Alive]);
+
+    /// <inheritdoc/>
+    public bool TrySetTimeout(TimeSpan timeout)
+    {
+        var (error, seconds) = _setTimeout(_file.SafeFileHandle, (int)timeout.TotalSeconds);
+        if (error != 0)
+        {
+            return false;
+        }
+
+        // A driver that rounds up would reset the host later than the caller allows.
+        if (seconds > timeout.TotalSeconds)
+        {
+            _setTimeout(_file.SafeFileHandle, (int)Timeout.TotalSeconds);
+            return false;
+        }
+
+        Timeout = TimeSpan.FromSeconds(seconds);
+        return true;
+    }
 
     /// <inheritdoc/>
     public void Disarm() => _file.Write([MagicClose]);

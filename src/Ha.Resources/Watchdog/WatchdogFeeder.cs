@@ -11,6 +11,7 @@ public sealed class WatchdogFeeder(IWatchdog device, TimeSpan timeout) : IDispos
     private readonly Lock _gate = new();
     private bool _isGivenUp;
     private bool _isOver;
+    private bool _isExtended;
 
     /// <summary>The watchdog timeout.</summary>
     public TimeSpan Timeout => timeout;
@@ -27,7 +28,7 @@ public sealed class WatchdogFeeder(IWatchdog device, TimeSpan timeout) : IDispos
     {
         lock (_gate)
         {
-            var mayLive = WatchdogChecks.ShouldFeed(view, timeout);
+            var mayLive = WatchdogChecks.ShouldFeed(view, _isExtended ? WatchdogChecks.RestartTimeout : timeout);
             _isGivenUp |= !mayLive && view.Promise is null;
             if (mayLive && !_isGivenUp && !_isOver)
             {
@@ -35,6 +36,17 @@ public sealed class WatchdogFeeder(IWatchdog device, TimeSpan timeout) : IDispos
             }
 
             return mayLive && !_isGivenUp;
+        }
+    }
+
+    /// <summary>Gives the next daemon <see cref="WatchdogChecks.RestartTimeout"/> to open the device, if the driver
+    /// supports that. Call it only after a successful feed, because it feeds the watchdog too.</summary>
+    public void ExtendForRestart()
+    {
+        lock (_gate)
+        {
+            _isExtended |= !_isOver && timeout < WatchdogChecks.RestartTimeout
+                && device.TrySetTimeout(WatchdogChecks.RestartTimeout);
         }
     }
 

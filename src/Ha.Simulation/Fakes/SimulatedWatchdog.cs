@@ -13,10 +13,12 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
 {
     private (TimeSpan Promise, TimeSpan HeardAt)? _record;
     private int _feedCount;
+    private TimeSpan? _changedTimeout;
 
     /// <summary>Opens the device, which starts the countdown.</summary>
     public (IWatchdog Device, TimeSpan Timeout) Open()
     {
+        _changedTimeout = null;
         Feed();
         return (this, timeout);
     }
@@ -25,13 +27,21 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     public void Feed()
     {
         var feedNumber = ++_feedCount;
-        scheduler.After(timeout, () =>
+        scheduler.After(_changedTimeout ?? timeout, () =>
         {
             if (feedNumber == _feedCount)
             {
                 reboot();
             }
         });
+    }
+
+    /// <inheritdoc/>
+    public bool TrySetTimeout(TimeSpan timeout)
+    {
+        _changedTimeout = timeout;
+        Feed();
+        return true;
     }
 
     /// <inheritdoc/>

@@ -128,6 +128,38 @@ public sealed class WatchdogTests
         File.Delete(path);
     }
 
+    [Theory]
+    [InlineData(0, 30, true, "10 30")]
+    [InlineData(0, 16, true, "10 30")]
+    [InlineData(0, 32, false, "10 30 10")]
+    [InlineData(22, 0, false, "10 30")]
+    public void A_longer_timeout_is_kept_only_if_the_driver_does_not_round_it_up(
+        int error, int chosen, bool isSet, string requests)
+    {
+        var path = Path.GetTempFileName();
+        var asked = new List<int>();
+        using var device = WatchdogDevice.Open(path, TimeSpan.FromSeconds(10), mayDisarm: true, (_, seconds) =>
+        {
+            asked.Add(seconds);
+            return seconds == 10 ? (0, 10) : (error, chosen);
+        });
+        Assert.Equal(isSet, device.TrySetTimeout(TimeSpan.FromSeconds(30)));
+        Assert.Equal(requests, string.Join(' ', asked));
+        File.Delete(path);
+    }
+
+    [Fact]
+    public void An_extended_watchdog_stops_being_fed_early_enough_for_its_longer_timeout()
+    {
+        var view = new WatchdogView(true, true, null, TimeSpan.Zero) { Promise = TimeSpan.FromSeconds(85) };
+        using var feeder = new WatchdogFeeder(new Counted(), s_timeout);
+        Assert.False(WatchdogChecks.MayExtend(view with { Promise = TimeSpan.FromSeconds(60) }));
+        Assert.True(WatchdogChecks.MayExtend(view));
+        feeder.ExtendForRestart();
+        Assert.True(feeder.TryFeed(view with { SinceContact = TimeSpan.FromSeconds(54) }));
+        Assert.False(feeder.TryFeed(view with { SinceContact = TimeSpan.FromSeconds(55) }));
+    }
+
     [Fact]
     public void A_missing_device_is_named_by_the_check_and_by_the_daemon()
     {
@@ -145,6 +177,8 @@ public sealed class WatchdogTests
         public int Disarms { get; private set; }
 
         public void Feed() => Pats++;
+
+        public bool TrySetTimeout(TimeSpan timeout) => true;
 
         public void Disarm() => Disarms++;
 
