@@ -4,7 +4,7 @@ using static Ha.Mariadb.MariadbSession;
 
 namespace Ha.Mariadb;
 
-/// <summary>The SQL statements and server options for MySQL 8.0.26 to 8.4.</summary>
+/// <summary>The SQL statements and server options for MySQL 8.0.26 and later.</summary>
 internal sealed class MysqlDialect : ServerDialect
 {
     /// <summary>The option that loads the plugins the agent needs. The temporary server that receives a clone needs

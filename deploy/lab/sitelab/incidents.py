@@ -1,5 +1,6 @@
 """The incidents. Each begins and ends with a HEALTHY cluster, and raises LabError if the cluster reacts wrongly."""
 
+import itertools
 import json
 import statistics
 from collections.abc import Callable, Iterator
@@ -24,7 +25,11 @@ class Incident:
         self.first_request, self.last_event = len(cluster.switch.requests), cluster.last_event(self.standby)
 
     def fencings(self) -> list[tuple[str, str]]:
-        return [request for request in self.cluster.switch.requests[self.first_request :] if request[0] != "on"]
+        requests = self.cluster.switch.requests[self.first_request :]
+        if self.cluster.has_bmcs:
+            # ipmitool sends a command again if the BMC is slow to answer. A second reset would have an "on" before it.
+            requests = [request for request, _ in itertools.groupby(requests)]
+        return [request for request in requests if request[0] != "on"]
 
     def expect_fencings(self, *allowed: list[str]) -> None:
         """The switch must have received one of these lists of actions, and only for the active host."""

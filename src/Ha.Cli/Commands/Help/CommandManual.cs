@@ -133,8 +133,8 @@ internal static class CommandManual
             ("Accept that n3 is down until it returns", "ha conditions ack node-down/n3")),
         new("procedures", Inspect, """
             The cluster itself carries out 'ha cluster stop', 'ha cluster dissolve', 'ha cluster leave',
-            'ha node patch', 'ha restart --rolling', 'ha db restart' and 'ha db reclone'. They continue if your
-            connection or the coordinator is lost.
+            'ha node patch', 'ha restart --rolling', 'ha db restart', 'ha db reclone', 'ha db schedule' and
+            'ha test cluster'. They continue if your connection or the coordinator is lost.
             """,
             ("Wait until a replica has been rebuilt", "ha procedures wait db-reclone/db/n2"),
             ("Cancel a rolling restart", "ha procedures cancel db-restart/db")),
@@ -256,8 +256,9 @@ internal static class CommandManual
             are kept. An unchanged file creates no new revision.
 
             At a terminal, the command asks before it stops, deletes or fences anything. It also asks if the file looks
-            outdated, because it would undo a recent change that was made elsewhere. Without a terminal it does not ask.
-            Use --expect-rev to protect a script against concurrent changes.
+            outdated, because it would undo a recent change that was made elsewhere. Without a terminal it does not ask,
+            but refuses to delete resources if the cluster option confirm-removals is set. Use --expect-rev to protect
+            a script against concurrent changes.
             """,
             ("Preview the effects of applying /etc/ha/cluster.conf", "ha apply --dry-run"),
             ("Apply /etc/ha/cluster.conf", "ha apply"),

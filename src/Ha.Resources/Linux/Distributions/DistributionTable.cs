@@ -150,7 +150,7 @@ internal static class DistributionTable
         [
             .. Rhel9.Notes,
             ("postgresql-server", "first select version 13 or later with 'dnf module enable'"),
-            ("mariadb-server", "first select version 10.5 or later with 'dnf module enable'"),
+            ("mariadb-server", "first select version 10.11 with 'dnf module enable'"),
             ("redis", "first run 'dnf module enable redis:6'"),
         ],
         Redis = [Rhel9.Redis[0] with { Config = "/etc/redis.conf" }, Rhel9.Redis[1]],
