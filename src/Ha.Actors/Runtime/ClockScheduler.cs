@@ -7,9 +7,12 @@ namespace Ha.Actors.Runtime;
 
 /// <summary>An Akka scheduler based on .NET timers. Akka's default timer wheel ticks constantly, which costs a few
 /// percent of a core, and fires 10 ms or more late.</summary>
+/// <remarks>With <c>akka.scheduler.align-repeats</c>, all timers that repeat every second or less often fire at whole
+/// seconds after their first time. They then share one wakeup.</remarks>
 public sealed class ClockScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
     private readonly long _start = TimeProvider.System.GetTimestamp();
+    private readonly bool _alignsRepeats = config.GetBoolean("akka.scheduler.align-repeats");
     private volatile bool _isOver;
 
     /// <inheritdoc/>
@@ -74,8 +77,8 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
         // A .NET timer rejects more than 49 days, and a time rule can be years away.
         private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
 
-        // Waits of at least s_longWait are extended by s_allowance, so that the timer does not fire early. An early
-        // timer must be set again, and each firing wakes three threads.
+        // Waits and intervals of at least s_longWait are extended by s_allowance, so that the timer does not fire
+        // early. An early timer must be set again, and each firing wakes three threads.
         private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
         private static readonly TimeSpan s_allowance = TimeSpan.FromMilliseconds(5);
 
@@ -124,6 +127,11 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
             {
                 _callback();
                 _dueAt += interval;
+                if (_scheduler._alignsRepeats && interval >= s_longWait)
+                {
+                    _dueAt = TimeSpan.FromSeconds(Math.Round(_dueAt.TotalSeconds));
+                }
+
                 Wait();
                 return;
             }
@@ -136,7 +144,7 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
         private void Wait()
         {
             var left = _dueAt - _scheduler.MonotonicClock;
-            left += left < s_longWait ? TimeSpan.Zero : s_allowance;
+            left += (_interval ?? left) < s_longWait ? TimeSpan.Zero : s_allowance;
             left = left < s_longestWait ? left : s_longestWait;
             try
             {

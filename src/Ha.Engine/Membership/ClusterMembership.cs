@@ -27,6 +27,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
           stdout-loglevel = OFF
           log-dead-letters = off
           scheduler.implementation = "Ha.Actors.Runtime.ClockScheduler, Ha.Actors"
+          scheduler.align-repeats = on
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off, exit-clr = off }
           actor {
             provider = cluster
@@ -44,7 +45,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
             system-message-ack-piggyback-timeout = 4s
             resend-interval = 4s
             watch-failure-detector { heartbeat-interval = 10s, unreachable-nodes-reaper-interval = 10s }
-            transport-failure-detector { heartbeat-interval = 4s, acceptable-heartbeat-pause = 16s }
+            transport-failure-detector { heartbeat-interval = 8s, acceptable-heartbeat-pause = 16s }
             untrusted-mode = on
             trusted-selection-paths = ["/system/cluster/core/daemon", "/system/cluster/heartbeatReceiver"]
           }
@@ -60,7 +61,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
             log-info = off
             failure-detector {
               implementation-class = "Akka.Remote.DeadlineFailureDetector, Akka.Remote"
-              heartbeat-interval = 2s, acceptable-heartbeat-pause = 8s
+              heartbeat-interval = 4s, acceptable-heartbeat-pause = 8s
             }
           }
         }
@@ -168,7 +169,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
             akka.remote {
               handshake-timeout = {{Scaled(15, 2)}}
               transport-failure-detector {
-                heartbeat-interval = {{Scaled(4, 1)}}, acceptable-heartbeat-pause = {{Scaled(16, 2)}}
+                heartbeat-interval = {{Scaled(8, 1)}}, acceptable-heartbeat-pause = {{Scaled(16, 2)}}
               }
             }
             akka.cluster {
@@ -176,7 +177,7 @@ internal sealed class ClusterMembership : IMemberEvents, IAsyncDisposable
               gossip-interval = {{Scaled(1, 0.5)}}
               gossip-time-to-live = {{Scaled(2, 2)}}
               failure-detector {
-                heartbeat-interval = {{Scaled(2, 1)}}, acceptable-heartbeat-pause = {{Scaled(8, 2)}}
+                heartbeat-interval = {{Scaled(4, 1)}}, acceptable-heartbeat-pause = {{Scaled(8, 2)}}
                 expected-response-after = {{Scaled(1, 2)}}, monitored-by-nr-of-members = 3
               }
             }

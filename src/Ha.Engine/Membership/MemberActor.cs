@@ -48,6 +48,9 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
     private static readonly TimeSpan s_joiningInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_idleInterval = TimeSpan.FromSeconds(1);
 
+    // The tick interval while no timeout is running. Every change of the membership arrives as a message.
+    private static readonly TimeSpan s_settledInterval = TimeSpan.FromSeconds(10);
+
     // The time after which an unanswered join is retried, possibly through another peer.
     private static readonly TimeSpan s_joinTimeout = TimeSpan.FromSeconds(1);
 
@@ -179,7 +182,20 @@ internal sealed class MemberActor : UntypedActor, IWithTimers
             Announce();
         }
 
-        Wake(_members.Count == _nodes.Count ? s_idleInterval : s_joiningInterval * Factor * Factor);
+        Wake(IntervalFor(state));
+    }
+
+    private TimeSpan IntervalFor(ClusterEvent.CurrentClusterState state)
+    {
+        if (_members.Count != _nodes.Count)
+        {
+            // In a small cluster, the first peer's status is handled when it arrives.
+            return _others.Count == 0 && Factor == 1 ? s_idleInterval : s_joiningInterval * Factor * Factor;
+        }
+
+        var isSettled = _missesSince is null && state.Members.Count == _nodes.Count
+            && _others.Values.All(other => other.Founder == _founder);
+        return isSettled ? s_settledInterval : s_idleInterval;
     }
 
     private static bool IsIn(Member member) =>

@@ -104,7 +104,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
                 ? _members : _unknown;
             if (slots.Wait(0, CancellationToken.None))
             {
-                _ = Serve(socket, slots, cancel);
+                new Thread(() => _ = Serve(socket, slots, cancel)) { IsBackground = true, Name = "peer" }.Start();
             }
             else
             {
@@ -121,7 +121,7 @@ internal sealed class PeerListener(MeshSettings settings, ConnectedPeers connect
             using var owned = socket;
             Handshake.Prepare(socket, LostAfter);
             var from = ((IPEndPoint)socket.RemoteEndPoint!).Address;
-            await using var stream = new SslStream(new NetworkStream(socket));
+            await using var stream = new SslStream(new OwnThreadStream(socket));
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
             limit.CancelAfter(slots == _members ? Handshake.TimeoutAmong(_nodes.Count) : Handshake.Timeout);
             try

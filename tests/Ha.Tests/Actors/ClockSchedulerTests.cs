@@ -46,6 +46,23 @@ public sealed class ClockSchedulerTests : IDisposable
     }
 
     [Fact]
+    public void An_aligned_timer_repeats_at_the_nearest_whole_second()
+    {
+        var config = ConfigurationFactory.ParseString("akka.scheduler.align-repeats = on");
+        using var scheduler = new ClockScheduler(config, NoLogger.Instance);
+        var times = new BlockingCollection<TimeSpan>();
+        var began = scheduler.MonotonicClock;
+        var first = TimeSpan.FromSeconds(Math.Ceiling(began.TotalSeconds) - 0.4);
+        ((IScheduler)scheduler).Advanced.ScheduleRepeatedly(
+            first > began ? first - began : TimeSpan.Zero, TimeSpan.FromSeconds(1),
+            () => times.TryAdd(scheduler.MonotonicClock));
+        Assert.True(times.TryTake(out _, s_patience));
+        Assert.True(times.TryTake(out var second, s_patience));
+        scheduler.Dispose();
+        Assert.InRange(second, first + TimeSpan.FromSeconds(1.39), TimeSpan.MaxValue);
+    }
+
+    [Fact]
     public void A_timer_that_nobody_keeps_still_fires_after_a_collection()
     {
         const int Timers = 50;
