@@ -115,21 +115,9 @@ public static class LeaveMachine
     {
         var view = inputs.View;
         var isFencing = IsFencing(request, inputs);
-        if (request.KeepsResources && Announcement(request, inputs) is { } announcement)
-        {
-            return announcement;
-        }
-
         if (request.KeepsResources)
         {
-            return isFencing || IsHandingOver(inputs) || DelaysRestart(request, inputs)
-                || AwaitsWatchdog(request, inputs)
-                ? new LeaveStep.Wait()
-                : new LeaveStep.End(IsClean: true, "")
-                {
-                    MayDisarm = MaintenanceRules.IsNodeInMaintenance(view.Cib, view.Self)
-                        && WatchdogPromise.Of(view.Cib.Status.Find(view.Self)) is null,
-                };
+            return NextOfRestart(request, inputs, isFencing);
         }
 
         var cib = inputs.LocalCib ?? view.Cib;
@@ -222,6 +210,26 @@ public static class LeaveMachine
 
     private static bool DelaysRestart(LeaveRequest request, LeaveInputs inputs) =>
         IsMigrating(request, inputs) || (inputs.IsBusy && inputs.Now - request.At < s_restartGrace);
+
+    private static LeaveStep NextOfRestart(LeaveRequest request, LeaveInputs inputs, bool isFencing)
+    {
+        if (Announcement(request, inputs) is { } announcement)
+        {
+            return announcement;
+        }
+
+        if (isFencing || IsHandingOver(inputs) || DelaysRestart(request, inputs) || AwaitsWatchdog(request, inputs))
+        {
+            return new LeaveStep.Wait();
+        }
+
+        var view = inputs.View;
+        return new LeaveStep.End(IsClean: true, "")
+        {
+            MayDisarm = MaintenanceRules.IsNodeInMaintenance(view.Cib, view.Self)
+                && WatchdogPromise.Of(view.Cib.Status.Find(view.Self)) is null,
+        };
+    }
 
     // The watchdog is extended only after the announcement and a longer promise have been committed.
     private static bool AwaitsWatchdog(LeaveRequest request, LeaveInputs inputs) =>

@@ -20,7 +20,7 @@ internal static class RunCommand
     public static void AddTo(RootCommand root)
     {
         var config = new Option<string>("--config") { Description = $"Read this node's settings from this file (default: {NodeFile.DefaultPath}, if it exists)" };
-        var name = Arguments.NameOption("--name", "Use this node name, as listed in nodes.conf or corosync.conf (default: the host name)");
+        var name = Arguments.NameOption("--name", "Use this node name, as listed in nodes.conf or corosync.conf (default: the entry that matches this host)");
         var state = new Option<string>("--state") { Description = "Store the cluster's state in this directory (default: /var/lib/ha)" };
         var tools = new Option<string>("--tools") { Description = "Install ha's versions of the Pacemaker tools that agents call, such as crm_attribute, as symlinks in this directory" };
         var plaintext = new Option<bool>("--allow-plaintext-ring") { Description = "Start the ha daemon even if corosync's traffic is not encrypted" };

@@ -7,7 +7,7 @@ public interface IWatchdog : IDisposable
     /// <summary>Feeds the watchdog, which restarts its timer.</summary>
     void Feed();
 
-    /// <summary>Changes the timeout, which also feeds the watchdog. It lasts until the device is opened again.</summary>
+    /// <summary>Changes the timeout until the device is opened again. This also feeds the watchdog.</summary>
     /// <returns>False if the device keeps its timeout, because it does not support the new one.</returns>
     bool TrySetTimeout(TimeSpan timeout);
 

@@ -59,7 +59,7 @@ public sealed class DistributionTests
     [InlineData(Ubuntu, "mariadb", "/lib/systemd/system/mysql.service>|!>--socket=/var/run/mysqld/mysqld.sock", "", "'apt install mysql-server'.*--now mysql'.*mysqld.cnf")]
     [InlineData(Rhel9, "mariadb", "", "socket=/var/lib/mysql/mysql.sock", "'dnf install mariadb-server mariadb-backup'.*--now mariadb'.*start mariadb'.*/etc/my.cnf.d/mariadb-server.cnf")]
     [InlineData(Rhel9, "mariadb", "/usr/lib/systemd/system/mysqld.service>|!>--datadir=/srv/my/\n--socket=/srv/my/s", "datadir=/srv/my socket=/srv/my/s", "'dnf install mysql-server'.*--now mysqld'")]
-    [InlineData(Alma8, "mariadb", "/usr/lib/systemd/system/mysqld.service>|/usr/lib/systemd/system/mariadb.service>", "socket=/var/lib/mysql/mysql.sock", "mariadb-backup' .first select version 10.5")]
+    [InlineData(Alma8, "mariadb", "/usr/lib/systemd/system/mysqld.service>|/usr/lib/systemd/system/mariadb.service>", "socket=/var/lib/mysql/mysql.sock", "mariadb-backup' .first select version 10.11")]
     [InlineData(Sles15, "mariadb", "", "socket=/run/mysql/mysql.sock", "'zypper install mariadb'.*/etc/my.cnf")]
     [InlineData(Debian12, "redis", "", "", "'apt install redis-server'.*--now redis-server'")]
     [InlineData(Debian12, "redis", "/usr/local/bin/valkey-server>", "", "requirepass")]
