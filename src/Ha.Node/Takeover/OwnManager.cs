@@ -103,10 +103,11 @@ internal sealed class OwnManager(
             File.Delete(path);
         }
 
-        await new SbdService(host).AdaptToOwnManager(ReadFencing());
+        var sbd = new SbdService(host);
+        await sbd.AdaptToOwnManager(ReadFencing());
         await host.Systemd("unmask", Unit);
         await (isEnabled ? host.Systemd("enable", Unit, "corosync.service") : Task.CompletedTask);
-        await host.Systemd("start", Unit);
+        await sbd.StartWith(Unit);
         await host.WaitFor("all nodes have joined HaCluster", async () => await TryRead() is { } cib && corosync.Nodes.All(node =>
             cib.Status.Find(node.Name) is { IsProcessUp: true, Join: "member" } state
                 && FeatureLevels.PublishedBy(state) is not null));

@@ -66,7 +66,7 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
         await host.Systemd("unmask", Unit);
         await (isEnabled ? host.Systemd("enable", Unit) : Task.CompletedTask);
         await host.Systemd("reset-failed", "pacemaker*");
-        await host.Systemd("start", Unit);
+        await _sbd.StartWith(Unit);
 
         // Agents read the attributes in their probes, which begin when the nodes have elected a DC.
         await host.WaitFor(

@@ -12,6 +12,8 @@ internal sealed class SbdService(HostPrograms host)
     public const string DropIn = "/etc/systemd/system/sbd.service.d/ha-takeover.conf";
 
     private const string Variables = "/etc/systemd/system/sbd.service.d/ha-takeover.env";
+    private const string NoDelayDropIn = "/run/systemd/system/sbd.service.d/ha-handover.conf";
+    private const string NoDelayVariables = "/run/systemd/system/sbd.service.d/ha-handover.env";
     private const string Header = "# Written by 'ha takeover', and removed by 'ha takeover --undo'.\n";
 
     /// <summary>Ends the daemon, which disarms the watchdog. systemd stops the unit only together with
@@ -29,6 +31,30 @@ internal sealed class SbdService(HostPrograms host)
         await host.Systemd("reset-failed", "sbd*");
     }
 
+    /// <summary>Starts a manager's unit, and with it sbd, without <c>SBD_DELAY_START</c>. That delay is for a host that
+    /// boots before its fencing is confirmed. Here it would only prolong the time in which nothing is
+    /// recovered.</summary>
+    public async Task StartWith(string managerUnit)
+    {
+        if (await host.Property(Unit, "UnitFileState") is not ("enabled" or "generated"))
+        {
+            await host.Systemd("start", managerUnit);
+            return;
+        }
+
+        WriteDropIn(NoDelayDropIn, $"[Service]\nEnvironmentFile=-{NoDelayVariables}\n");
+        HostPrograms.Write(NoDelayVariables, "SBD_DELAY_START=no\n");
+        try
+        {
+            await host.Systemd("daemon-reload");
+            await host.Systemd("start", managerUnit);
+        }
+        finally
+        {
+            File.Delete(NoDelayVariables);
+        }
+    }
+
     /// <summary>Keeps sbd from watching Pacemaker, or without a disk from starting at all. The administrator's settings
     /// stay as they are.</summary>
     /// <remarks>An sbd that waits for Pacemaker can survive the loss of its disks, and then miss a fencing.</remarks>
@@ -41,9 +67,8 @@ internal sealed class SbdService(HostPrograms host)
 
         Directory.CreateDirectory(Path.GetDirectoryName(DropIn)!);
         HostPrograms.Write(Variables, $"{Header}SBD_PACEMAKER=no\nSBD_SYNC_RESOURCE_STARTUP=no\n");
-        HostPrograms.Write(DropIn, Header + (fencing.IsDiskless
+        WriteDropIn(DropIn, Header + (fencing.IsDiskless
             ? $"[Unit]\nConditionPathExists=!{DropIn}\n" : $"[Service]\nEnvironmentFile={Variables}\n"));
-        File.SetUnixFileMode(DropIn, File.GetUnixFileMode(DropIn) | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
         await host.Systemd("daemon-reload");
     }
 
@@ -59,5 +84,12 @@ internal sealed class SbdService(HostPrograms host)
         File.Delete(DropIn);
         File.Delete(Variables);
         await host.Systemd("daemon-reload");
+    }
+
+    private static void WriteDropIn(string path, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        HostPrograms.Write(path, text);
+        File.SetUnixFileMode(path, File.GetUnixFileMode(path) | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
     }
 }
