@@ -18,11 +18,11 @@ AGENT = """#!/bin/bash
 action=reboot port=
 while IFS='=' read -r name value; do case "$name" in action) action=$value;; port | plug | nodename) port=$value;; esac; done
 ask() {
-  # Bash has no timeout for connecting. This timer interrupts it after 5 s, unless descriptor 4 is closed first.
+  # Bash has no timeout for connecting. This timer interrupts it after 5 s, unless its input is closed first.
   trap 'exit 1' ALRM
-  exec 4> >(read -rt 5; [ $? -le 128 ] || kill -ALRM $$)
+  coproc { read -rt 5; [ $? -le 128 ] || kill -ALRM $$; }
   exec 3<> /dev/tcp/%s/%d || exit 1
-  exec 4>&-
+  exec {COPROC[1]}>&-
   echo "$action $port" >&3
   read -rt "$1" answer <&3
   case "$answer" in ok) exit 0;; off) exit 2;; esac

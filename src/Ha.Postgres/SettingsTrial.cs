@@ -1,5 +1,6 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Linux;
 
 namespace Ha.Postgres;
 
@@ -79,6 +80,7 @@ internal sealed class SettingsTrial(PostgresServer server)
 
     private void FillTrial(string trial, string settings)
     {
+        SelinuxLabels.Copy(server.Settings.Data, trial);
         File.WriteAllText(Path.Combine(trial, PostgresDataDirectory.AutoFile), settings);
         foreach (var entry in Directory.GetFileSystemEntries(server.Settings.Data))
         {

@@ -103,6 +103,12 @@ internal static unsafe partial class Libc
     public static partial int posix_spawn_file_actions_addchdir_np(byte* actions, byte* path);
 
     [LibraryImport("libc")]
+    public static partial int posix_spawn_file_actions_addclose(byte* actions, int descriptor);
+
+    [LibraryImport("libc")]
+    public static partial int posix_spawn_file_actions_addclosefrom_np(byte* actions, int lowest);
+
+    [LibraryImport("libc")]
     public static partial int posix_spawn_file_actions_adddup2(byte* actions, int from, int to);
 
     [LibraryImport("libc")]

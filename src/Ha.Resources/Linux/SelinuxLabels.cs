@@ -6,6 +6,9 @@ namespace Ha.Resources.Linux;
 /// directory, such as that of /run, in which the server may not write.</summary>
 internal static partial class SelinuxLabels
 {
+    private const string Attribute = "security.selinux";
+    private const int MaxLabelBytes = 4096;
+
     private static readonly bool s_isEnabled = File.Exists("/sys/fs/selinux/enforce");
     private static readonly Lock s_library = new();
 
@@ -30,6 +33,28 @@ internal static partial class SelinuxLabels
             }
         }
     }
+
+    /// <summary>Gives a path the label of another one, for a place where the policy defines none that the server may
+    /// use. What is then created in a directory inherits it.</summary>
+    public static void Copy(string from, string to)
+    {
+        if (!s_isEnabled)
+        {
+            return;
+        }
+
+        var label = new byte[MaxLabelBytes];
+        if (getxattr(from, Attribute, label, MaxLabelBytes) is > 0 and var length)
+        {
+            _ = lsetxattr(to, Attribute, label, (nuint)length, 0);
+        }
+    }
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint getxattr(string path, string name, [Out] byte[] value, nuint size);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int lsetxattr(string path, string name, [In] byte[] value, nuint size, int flags);
 
     [LibraryImport("libselinux.so.1", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int selinux_restorecon(string path, uint flags);

@@ -1,3 +1,4 @@
+using System.IO.Pipes;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Linux.Processes;
@@ -20,6 +21,17 @@ public sealed class ChildProcessTests
         preferred.Start();
         preferred.Join();
         Assert.Equal("0\n", told);
+    }
+
+    [Fact]
+    public async Task A_program_does_not_inherit_a_descriptor_that_lacks_close_on_exec()
+    {
+        using var pipe = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.Inheritable);
+        var end = await ChildProcess.Run(
+            "/bin/sh", ["sh", "-c", "ls /proc/$$/fd; true"], new Dictionary<string, string>(), "",
+            TimeSpan.FromSeconds(20), default);
+        pipe.DisposeLocalCopyOfClientHandle();
+        Assert.Equal("0\n1\n2\n", end.Output);
     }
 
     [Fact]

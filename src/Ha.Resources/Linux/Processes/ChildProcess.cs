@@ -268,6 +268,7 @@ internal static unsafe class ChildProcess
         _ = Libc.posix_spawn_file_actions_adddup2(actions, input.ReadEnd, 0);
         _ = Libc.posix_spawn_file_actions_adddup2(actions, output.WriteEnd, 1);
         _ = Libc.posix_spawn_file_actions_adddup2(actions, errors.WriteEnd, 2);
+        NativeProcess.CloseOtherDescriptors(actions);
         if (NativeProcess.CanSetDirectory)
         {
             var root = stackalloc byte[] { (byte)'/', 0 };

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Ha.Resources.Linux.Processes;
@@ -40,10 +41,36 @@ internal static unsafe class NativeProcess
     /// sigset_t (128).</summary>
     public const int OpaqueBytes = 512;
 
+    private const int FirstOtherDescriptor = 3;
+
+    // Allows for the descriptors that other threads open while a child is spawned.
+    private const int SpareDescriptors = 64;
+
+    // False before glibc 2.34.
+    private static readonly bool s_canCloseAll = Has(nameof(Libc.posix_spawn_file_actions_addclosefrom_np));
+
     /// <summary>False before glibc 2.29. A child then inherits the working directory, which for the daemon is the root
     /// directory anyway.</summary>
-    public static bool CanSetDirectory { get; } = NativeLibrary.TryGetExport(
-        NativeLibrary.GetMainProgramHandle(), nameof(Libc.posix_spawn_file_actions_addchdir_np), out _);
+    public static bool CanSetDirectory { get; } = Has(nameof(Libc.posix_spawn_file_actions_addchdir_np));
+
+    /// <summary>Keeps a child from inheriting anything but its standard streams. .NET lists the network interfaces with
+    /// a socket that lacks close-on-exec, which a server would keep for good, or SELinux would deny it.</summary>
+    public static void CloseOtherDescriptors(byte* actions)
+    {
+        if (s_canCloseAll)
+        {
+            _ = Libc.posix_spawn_file_actions_addclosefrom_np(actions, FirstOtherDescriptor);
+            return;
+        }
+
+        // The kernel hands out the lowest free number. glibc ignores the numbers that are not open.
+        var highest = Directory.GetFileSystemEntries("/proc/self/fd")
+            .Max(path => int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture));
+        for (var descriptor = FirstOtherDescriptor; descriptor <= highest + SpareDescriptors; descriptor++)
+        {
+            _ = Libc.posix_spawn_file_actions_addclose(actions, descriptor);
+        }
+    }
 
     /// <summary>Throws if the kernel lacks pidfds, without which no process could be watched.</summary>
     public static void RequirePidfds()
@@ -52,6 +79,9 @@ internal static unsafe class NativeProcess
         _ = descriptor >= 0 ? Libc.close(descriptor) : throw new IOException(
             "the system call pidfd_open is not available. Update to Linux 5.3 or later, or to the latest kernel of your distribution");
     }
+
+    private static bool Has(string function) =>
+        NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), function, out _);
 
     [StructLayout(LayoutKind.Sequential)]
     public struct PollEntry
