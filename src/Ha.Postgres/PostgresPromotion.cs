@@ -291,14 +291,14 @@ internal sealed class PostgresPromotion(PostgresServer server)
 
         try
         {
-            if (await session.QueryBool("select pg_is_in_recovery()", cancel))
+            if (await session.IsInRecovery(limit, cancel))
             {
                 await session.Execute("select pg_promote(false)", limit, cancel);
             }
 
             var began = server.Time.GetTimestamp();
             var (poke, deadline) = (s_wakeDelay, new ProgressDeadline(server, limit));
-            while (await session.QueryBool("select pg_is_in_recovery()", cancel))
+            while (await session.IsInRecovery(limit, cancel))
             {
                 var waited = server.Time.GetElapsedTime(began);
                 if (deadline.HasPassed(() => ReplayProgress() + (ulong)server.Restore.Command))

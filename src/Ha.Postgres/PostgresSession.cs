@@ -65,9 +65,9 @@ internal sealed class PostgresSession : IDisposable
         + "coalesce((select pid from pg_stat_wal_receiver), 0)";
 
     /// <summary>The options that keep an application's defaults from affecting the agent. A standby refuses
-    /// serializable transactions, for example.</summary>
+    /// serializable transactions, and SELinux forbids the JIT that pg_rewind's query triggers.</summary>
     public const string SessionOptions = "-c default_transaction_isolation=read\\ committed -c search_path=pg_catalog "
-        + "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0";
+        + "-c statement_timeout=0 -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c jit=off";
 
     // A server rejects a connection that sets a parameter which its version lacks.
     private const string NewerTimeoutsSql = "select set_config(name, '0', false) from unnest(array['idle_session_timeout', "
@@ -175,6 +175,14 @@ internal sealed class PostgresSession : IDisposable
         return await command.ExecuteScalarAsync(CancellationToken.None) is true;
     }
 
+    /// <summary>Returns true for a standby. A server that is being promoted can be slow to answer.</summary>
+    public async Task<bool> IsInRecovery(TimeSpan timeout, CancellationToken cancel)
+    {
+        using var locked = await Acquire(cancel);
+        await using var command = CommandWith("select pg_is_in_recovery()", timeout);
+        return await command.ExecuteScalarAsync(CancellationToken.None) is true;
+    }
+
     /// <summary>Runs a query that returns a single string. Returns empty for NULL.</summary>
     public async Task<string> QueryText(string text, CancellationToken cancel)
     {
@@ -197,8 +205,7 @@ internal sealed class PostgresSession : IDisposable
     public async Task Execute(string text, TimeSpan timeout, CancellationToken cancel)
     {
         using var locked = await Acquire(cancel);
-        await using var command = new NpgsqlCommand(text,
-            _connection) { CommandTimeout = (int)Math.Ceiling(timeout.TotalSeconds) };
+        await using var command = CommandWith(text, timeout);
         await command.ExecuteNonQueryAsync(CancellationToken.None);
     }
 
@@ -207,6 +214,9 @@ internal sealed class PostgresSession : IDisposable
         // Closing can block on an unresponsive server, so it runs on a dedicated thread.
         _ = Task.Factory.StartNew(
             Close, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private NpgsqlCommand CommandWith(string text, TimeSpan timeout) =>
+        new(text, _connection) { CommandTimeout = (int)Math.Ceiling(timeout.TotalSeconds) };
 
     // Npgsql keeps a data source in a static list until it is disposed.
     private void Close()
