@@ -49,6 +49,9 @@ public sealed class RandomFaultTests
     [Fact]
     public void A_round_without_fencing_also_runs_under_Pacemaker() => Compare("pcmk-unfenced", seed: 48, rounds: 1);
 
+    [Fact]
+    public void A_round_on_three_hosts_also_runs_under_Pacemaker() => Compare("pcmk-trio", seed: 95, rounds: 1);
+
     // A wrong round of Pacemaker (exit code 1) is a result of the comparison, and no failure of ha.
     private static void Compare(string layout, int seed, int rounds)
     {

@@ -9,11 +9,15 @@ from runner_tests.support import DirectoryTestCase
 
 sys.path.append(str(Path(__file__).parents[2] / "deploy/lab"))
 
-from benchlab import baseline, machine, page, plan, summary
+from benchlab import baseline, faults, machine, page, plan, summary
 from benchlab.results import Cell, Figures, Results, Settings, load
 from benchlab.trial import Trial, repeat
+from labs import LabError
+from randomlab import draw, exclusions
+from randomlab.faults import FAULTS
+from randomlab.layouts import LAYOUTS
 
-SETTINGS = Settings("/new", "/old", 3, 6, 16, 500, 1, "2 cores", {"ha": "1.0"})
+SETTINGS = Settings("/new", "/old", 3, 6, 16, 500, 1, 5, "2 cores", {"ha": "1.0"})
 
 
 def outages(*values: float, error: str = "") -> Cell:
@@ -80,6 +84,22 @@ class BenchmarkTests(DirectoryTestCase):
         text = page.render(load(path))
         self.assertIn("| Host powered off | Sentinel, defaults | 2 | 30† | 15 | 0 / 6 |", text)
         self.assertIn("40 % busy", text)
+
+    def test_every_random_layout_is_measured_and_Pacemaker_gets_the_same_rounds(self) -> None:
+        self.assertEqual(set(LAYOUTS), {*plan.RANDOM_LAYOUTS, *plan.UNDER_PACEMAKER.values()})
+        for names in plan.UNDER_PACEMAKER.items():
+            for number in range(1, 21):
+                ours, peer = (
+                    draw.draw(LAYOUTS[name], plan.RANDOM_SEED, number, list(FAULTS), exclusions.POINTLESS)
+                    for name in names
+                )
+                self.assertEqual(ours, peer)
+
+    def test_random_faults_count_only_with_their_summary(self) -> None:
+        rounds = "pair 1/1 '0:cut:a:9' a=d1, outage 9.1 s: right\n"
+        summary_line = "pair: 2 rounds, 1 wrong; clients were not served for 31 s\n"
+        self.assertEqual({"wrong": 1, "outage_s": 31}, faults.read_summary(rounds + summary_line))
+        self.assertRaisesRegex(LabError, "The lab failed", faults.read_summary, f"{rounds}The lab failed: no root")
 
     def test_a_peer_needs_its_packages(self) -> None:
         missing = {series.product: machine.missing(series, {}) for series in plan.select(["vrrp"], False)}

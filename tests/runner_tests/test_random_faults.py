@@ -150,7 +150,7 @@ class DrawTests(unittest.TestCase):
         played = {
             step.fault
             for layout, seed, rounds in series
-            if layout not in ("pacemaker", "pcmk-unfenced")
+            if layout not in ("pacemaker", "pcmk-unfenced", "pcmk-trio")
             for plan in drawn(layout, int(seed), int(rounds))
             for step in plan
         }

@@ -5,6 +5,9 @@ from pathlib import Path
 from statistics import mean
 from string import Template
 
+from randomlab.layouts import LAYOUTS
+
+from benchlab.plan import RANDOM_LAYOUTS, RANDOM_SEED, UNDER_PACEMAKER
 from benchlab.results import Cell, Results
 from benchlab.summary import describe, ratio
 
@@ -61,6 +64,8 @@ def render(results: Results) -> str:
         vrrp=_comparison(results, "vrrp", ROUTER_EVENTS, ROUTER),
         cost=_costs(results),
         large=_large(results.cell("large/ha", "scale")),
+        random=_random(results),
+        seed=RANDOM_SEED,
     )
 
 
@@ -86,15 +91,15 @@ def _comparison(
     for event, title in events.items():
         for index, (label, *setups) in enumerate(pairings):
             ours, peer = (results.cell(f"{section}/{setup}", event) for setup in setups)
-            lost = [f"{_lost(ours)} / {_lost(peer)}"] if has_writes else []
+            lost = [f"{_total(ours, 'lost')} / {_total(peer, 'lost')}"] if has_writes else []
             rows.append(["" if index else title, label, *_pair(ours, peer, figure), *lost])
     return _table(["Event", "Comparison"], ["HaCluster", "Peer", "Ratio", *(["Lost"] if has_writes else [])], rows)
 
 
-def _lost(cell: Cell) -> str:
-    """A failed run may have lost writes that were not counted."""
-    lost = sum(cell.values("lost"))
-    return f"{lost:,.0f}" if lost or (cell.runs and not cell.error) else "?"
+def _total(cell: Cell, figure: str) -> str:
+    """A failed run may have had lost writes or wrong rounds that were not counted."""
+    total = sum(cell.values(figure))
+    return f"{total:,.0f}" if total or (cell.runs and not cell.error) else "?"
 
 
 def _pair(ours: Cell, peer: Cell, figure: str) -> list[str]:
@@ -112,6 +117,18 @@ def _costs(results: Results) -> str:
 def _large(cell: Cell) -> str:
     rows = ([title, describe(cell, time), describe(cell, cpu) if cpu else ""] for title, time, cpu in LARGE_STEPS)
     return _table(["Step"], ["Seconds", "CPU seconds"], rows)
+
+
+def _random(results: Results) -> str:
+    rows = []
+    for layout in RANDOM_LAYOUTS:
+        ours, peer = (results.cell(f"random/{product}", layout) for product in ("ha", "pacemaker"))
+        if layout in UNDER_PACEMAKER:
+            figures = [*_pair(ours, peer, "outage_s"), f"{_total(ours, 'wrong')} / {_total(peer, 'wrong')}"]
+        else:
+            figures = [describe(ours, "outage_s"), "", "", _total(ours, "wrong")]
+        rows.append([LAYOUTS[layout].description, *figures])
+    return _table(["Layout"], ["HaCluster", "Pacemaker", "Ratio", "Wrong rounds"], rows)
 
 
 def _table(labels: list[str], figures: list[str], rows: Iterable[list[str]]) -> str:

@@ -2,11 +2,15 @@
 
 from dataclasses import dataclass, replace
 
-SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "cost", "large")
+SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "cost", "large", "random")
 BASELINE_SECTIONS = ("service", "postgresql", "large")
 HOST_FAILURES = ("off", "hung")
 FAILURES = (*HOST_FAILURES, "killed")
 EVENTS = (*FAILURES, "move")
+RANDOM_SEED = 1
+# The layouts of deploy/lab/random-faults. Some have a counterpart that gets the same rounds under Pacemaker.
+UNDER_PACEMAKER = {"pair": "pacemaker", "unfenced": "pcmk-unfenced", "trio": "pcmk-trio"}
+RANDOM_LAYOUTS = (*UNDER_PACEMAKER, "pg", "pg-witness", "mariadb", "maria-witness", "redis", "redis-witness")
 
 
 @dataclass(frozen=True)
@@ -59,6 +63,8 @@ SERIES = (
     Series("cost", "pacemaker", ("form", "idle")),
     Series("large", "ha", ("scale",)),
     # The longest come first, so that the lanes end at about the same time.
+    *(Series("random", "pacemaker", (layout,), may_overlap=True) for layout in UNDER_PACEMAKER),
+    *(Series("random", "ha", (layout,), may_overlap=True) for layout in RANDOM_LAYOUTS),
     Series("postgresql", "patroni", EVENTS, may_overlap=True),
     Series("redis", "pacemaker", FAILURES, may_overlap=True),
     Series("redis", "sentinel", FAILURES, may_overlap=True),

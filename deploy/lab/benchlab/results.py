@@ -18,6 +18,7 @@ class Settings:
     hosts: int
     resources: int
     large_runs: int
+    rounds: int
     machine: str
     versions: dict[str, str]
 

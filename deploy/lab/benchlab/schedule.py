@@ -13,6 +13,7 @@ from labs import LabError
 from benchlab import machine
 from benchlab.cost import CostTrial
 from benchlab.database import DatabaseTrial
+from benchlab.faults import FaultTrial
 from benchlab.large import LargeTrial
 from benchlab.plan import Series
 from benchlab.results import Cell, Settings
@@ -28,6 +29,7 @@ TRIALS: dict[str, Callable[[Series, Settings, str], Trial]] = {
     "vrrp": RouterTrial,
     "cost": CostTrial,
     "large": LargeTrial,
+    "random": FaultTrial,
 }
 # A series, its cells by event, and its duration in seconds.
 Outcome = tuple[Series, dict[str, Cell], float]

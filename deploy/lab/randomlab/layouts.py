@@ -25,7 +25,7 @@ class Layout:
 
 LAYOUTS = {
     "pair": Layout("nginx on two hosts", Web(), 2),
-    "unfenced": Layout("pair without fencing", Web(), 2, manager=UnfencedHa()),
+    "unfenced": Layout("nginx on two hosts without fencing", Web(), 2, manager=UnfencedHa()),
     "trio": Layout("nginx on three hosts", Web(), 3),
     "pg": Layout("PostgreSQL on three hosts", Postgres(), 3),
     "pg-witness": Layout("PostgreSQL on two hosts, and a witness", Postgres(), 2, witnesses=1),
@@ -35,4 +35,5 @@ LAYOUTS = {
     "redis-witness": Layout("Redis on two hosts, and a witness", Redis(), 2, witnesses=1),
     "pacemaker": Layout("pair under Pacemaker, with the same rounds for the same seed", Web(), 2, manager=Pacemaker()),
     "pcmk-unfenced": Layout("the same for unfenced", Web(), 2, manager=Pacemaker(has_fencing=False)),
+    "pcmk-trio": Layout("the same for trio", Web(), 3, manager=Pacemaker()),
 }
