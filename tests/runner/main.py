@@ -70,6 +70,9 @@ def _run(plan: Plan) -> int:
     try:
         Run(plan, report).execute()
     except KeyboardInterrupt:
+        # A second signal would end the cleanup early. timeout(1) sends one to the process, and one to its group.
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            signal.signal(number, signal.SIG_IGN)
         if plan.progress:
             plan.progress.close()
         terminate_commands()
