@@ -54,7 +54,8 @@ internal static unsafe class NativeProcess
     public static bool CanSetDirectory { get; } = Has(nameof(Libc.posix_spawn_file_actions_addchdir_np));
 
     /// <summary>Keeps a child from inheriting anything but its standard streams. .NET lists the network interfaces with
-    /// a socket that lacks close-on-exec, which a server would keep for good, or SELinux would deny it.</summary>
+    /// a socket that lacks close-on-exec. A server that inherits it never closes it, and under SELinux the inheritance
+    /// causes a denial.</summary>
     public static void CloseOtherDescriptors(byte* actions)
     {
         if (s_canCloseAll)
