@@ -5,15 +5,24 @@ using Akka.Event;
 
 namespace Ha.Actors.Runtime;
 
-/// <summary>An Akka scheduler based on .NET timers. Akka's default timer wheel ticks constantly, which costs a few
-/// percent of a core, and fires 10 ms or more late.</summary>
+/// <summary>An Akka scheduler that sleeps until its next timer. Akka's default timer wheel ticks constantly, which
+/// costs a few percent of a core, and fires 10 ms or more late.</summary>
 /// <remarks>With <c>akka.scheduler.align-repeats</c>, all timers that repeat every second or less often fire at whole
 /// seconds after their first time. They then share one wakeup.</remarks>
-public sealed class ClockScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
+public sealed class ClockScheduler : SchedulerBase, IDisposable
 {
     private readonly long _start = TimeProvider.System.GetTimestamp();
-    private readonly bool _alignsRepeats = config.GetBoolean("akka.scheduler.align-repeats");
+    private readonly bool _alignsRepeats;
+    private readonly TimerThread _thread;
     private volatile bool _isOver;
+
+    /// <summary>Creates the scheduler. Akka calls this by reflection.</summary>
+    public ClockScheduler(Config config, ILoggingAdapter log)
+        : base(config, log)
+    {
+        _alignsRepeats = config.GetBoolean("akka.scheduler.align-repeats");
+        _thread = new TimerThread(() => MonotonicClock);
+    }
 
     /// <inheritdoc/>
     public override TimeSpan MonotonicClock => TimeProvider.System.GetElapsedTime(_start);
@@ -25,13 +34,17 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
     protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
 
     /// <summary>Stops all timers from firing.</summary>
-    public void Dispose() => _isOver = true;
+    public void Dispose()
+    {
+        _isOver = true;
+        _thread.Dispose();
+    }
 
     /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable)
     {
-        // Deliver at once: a timer would wait for the next tick of the coarse system clock.
+        // Deliver at once, which saves a wakeup.
         if (delay <= TimeSpan.Zero && !_isOver && cancelable is not { IsCancellationRequested: true })
         {
             receiver.Tell(message, sender);
@@ -66,93 +79,46 @@ public sealed class ClockScheduler(Config config, ILoggingAdapter log) : Schedul
         Start(initialDelay, interval, action.Run, cancelable);
 
     private void Start(TimeSpan delay, TimeSpan? interval, Action callback, ICancelable? cancelable) =>
-        new ClockTimer(this, delay, interval, callback).Start(cancelable);
+        new ClockTimer(this, interval, callback, cancelable?.Token ?? default).WaitUntil(MonotonicClock + delay);
 
-    // One scheduled callback. A running Timer references this object as its state, and this object references the
-    // Timer. Without that cycle, an otherwise unreferenced Timer would be garbage collected and never fire.
-    private sealed class ClockTimer
+    // Repeats that were missed, as during a pause of the host, are not made up.
+    private TimeSpan NextRepeat(TimeSpan dueAt, TimeSpan interval)
     {
-        private static readonly TimeSpan s_leastWait = TimeSpan.FromMilliseconds(1);
+        var next = dueAt + interval > MonotonicClock ? dueAt + interval : MonotonicClock + interval;
+        return _alignsRepeats && interval.TotalSeconds >= 1 ? TimeSpan.FromSeconds(Math.Round(next.TotalSeconds)) : next;
+    }
 
-        // A .NET timer rejects more than 49 days, and a time rule can be years away.
-        private static readonly TimeSpan s_longestWait = TimeSpan.FromDays(1);
+    private sealed class ClockTimer(
+        ClockScheduler scheduler, TimeSpan? interval, Action callback, CancellationToken cancel)
+    {
+        private readonly Lock _gate = new();
+        private CancellationTokenRegistration _cancellation;
 
-        // Waits and intervals of at least s_longWait are extended by s_allowance, so that the timer does not fire
-        // early. An early timer must be set again, and each firing wakes three threads.
-        private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
-        private static readonly TimeSpan s_allowance = TimeSpan.FromMilliseconds(5);
-
-        private readonly ClockScheduler _scheduler;
-        private readonly TimeSpan? _interval;
-        private readonly Action _callback;
-        private readonly Timer _timer;
-        private TimeSpan _dueAt;
-        private CancellationTokenRegistration _cancelled;
-
-        public ClockTimer(ClockScheduler scheduler, TimeSpan delay, TimeSpan? interval, Action callback)
+        public void WaitUntil(TimeSpan dueAt)
         {
-            _scheduler = scheduler;
-            _dueAt = scheduler.MonotonicClock + delay;
-            _interval = interval;
-            _callback = callback;
-            _timer = new Timer(
-                static state => ((ClockTimer)state!).Fire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            lock (_gate)
+            {
+                var ticket = scheduler._thread.Add(dueAt, () => Fire(dueAt));
+                _cancellation = cancel.Register(() => scheduler._thread.Remove(ticket));
+            }
         }
 
-        public void Start(ICancelable? cancelable)
+        private void Fire(TimeSpan dueAt)
         {
-            if (cancelable is not null)
+            lock (_gate)
             {
-                _cancelled = cancelable.Token.Register(_timer.Dispose);
+                _cancellation.Unregister();
             }
 
-            Wait();
-        }
-
-        // .NET timers use a coarse clock and can fire a few milliseconds early. In that case, wait for the remainder.
-        private void Fire()
-        {
-            if (_scheduler._isOver)
+            if (cancel.IsCancellationRequested)
             {
                 return;
             }
 
-            if (_scheduler.MonotonicClock < _dueAt)
+            callback();
+            if (interval is { } repeat)
             {
-                Wait();
-                return;
-            }
-
-            if (_interval is { } interval)
-            {
-                _callback();
-                _dueAt += interval;
-                if (_scheduler._alignsRepeats && interval >= s_longWait)
-                {
-                    _dueAt = TimeSpan.FromSeconds(Math.Round(_dueAt.TotalSeconds));
-                }
-
-                Wait();
-                return;
-            }
-
-            _cancelled.Unregister();
-            _timer.Dispose();
-            _callback();
-        }
-
-        private void Wait()
-        {
-            var left = _dueAt - _scheduler.MonotonicClock;
-            left += (_interval ?? left) < s_longWait ? TimeSpan.Zero : s_allowance;
-            left = left < s_longestWait ? left : s_longestWait;
-            try
-            {
-                _timer.Change(left < s_leastWait ? s_leastWait : left, Timeout.InfiniteTimeSpan);
-            }
-            catch (ObjectDisposedException)
-            {
-                // The timer was canceled concurrently.
+                WaitUntil(scheduler.NextRepeat(dueAt, repeat));
             }
         }
     }

@@ -26,13 +26,26 @@ public sealed class ClockSchedulerTests : IDisposable
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(20), () => _order.Add("cancelled"), cancelled);
         cancelled.Cancel();
 
-        // Two timers that are both overdue may run in either order, so the later one must never become due. It is also
-        // further away than a .NET timer can wait.
+        // This is further away than a thread can wait.
         Actions.ScheduleOnce(TimeSpan.FromDays(3650), () => _order.Add("late"));
         var (began, delay) = (_scheduler.MonotonicClock, TimeSpan.FromMilliseconds(250));
         Actions.ScheduleOnce(delay, () => _order.Add(_scheduler.MonotonicClock - began >= delay ? "due" : "too early"));
         Assert.Equal("due", Next());
         Assert.Empty(_order);
+    }
+
+    [Fact]
+    public void Timers_that_are_overdue_fire_in_order_and_a_repeat_only_once()
+    {
+        using var paused = new ManualResetEventSlim();
+        Actions.ScheduleOnce(TimeSpan.Zero, () => paused.Wait(s_patience));
+        var interval = TimeSpan.FromMilliseconds(50);
+        Actions.ScheduleRepeatedly(TimeSpan.Zero, interval, () => _order.Add("repeat"));
+        Actions.ScheduleOnce(interval * 3, () => _order.Add("once"));
+        var dueAt = _scheduler.MonotonicClock + (interval * 3);
+        Assert.True(SpinWait.SpinUntil(() => _scheduler.MonotonicClock > dueAt, s_patience));
+        paused.Set();
+        Assert.Equal(("repeat", "once", "repeat"), (Next(), Next(), Next()));
     }
 
     [Fact]
