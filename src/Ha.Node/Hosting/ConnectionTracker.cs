@@ -52,20 +52,6 @@ internal sealed class ConnectionTracker : IDisposable
         _timer = time.CreateTimer(_ => PollAndReschedule(), null, s_interval, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Reads this host's TCP connections on the given addresses from /proc/net.</summary>
-    public static IEnumerable<ClientConnection> OfHost(IReadOnlyCollection<IPAddress> addresses)
-    {
-        try
-        {
-            return [.. ((string[])["/proc/net/tcp", "/proc/net/tcp6"]).Where(File.Exists)
-                .SelectMany(table => ClientConnection.ParseTable(File.ReadLines(table), addresses))];
-        }
-        catch (IOException)
-        {
-            return [];
-        }
-    }
-
     /// <summary>Sets the virtual IPs that are currently active on this host.</summary>
     public void SetLocalAddresses(IReadOnlyCollection<IPAddress> addresses) => Volatile.Write(ref _held, addresses);
 

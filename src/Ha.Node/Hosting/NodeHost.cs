@@ -131,7 +131,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _cgroups = CreateCgroups(settings);
         _commitListeners = CreateCommitListeners();
         _clients = new ConnectionTracker(
-            ConnectionTracker.OfHost, () => HistoryBackfill.PeersOf(View).Present,
+            ConnectionTable.OfHost().List, () => HistoryBackfill.PeersOf(View).Present,
             (node, content) => _node?.Tell(new ReplicaMessage.SendDirect(node, content)), TickleAck.Send,
             TimeProvider.System, text => Log(LogLevel.InfoLevel, text));
         _addresses = new AddressWatch(MonitorNow) { OnAddressesChanged = _clients.SetLocalAddresses,

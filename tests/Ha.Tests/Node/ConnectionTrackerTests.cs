@@ -117,6 +117,38 @@ public sealed class ConnectionTrackerTests
             ClientConnection.ParseTable(lines, [s_vip]).Select(one => $"{one.Local} {one.Client}"));
     }
 
+    [Theory]
+    [InlineData("7 8 0 0 1 99 99", 1)]
+    [InlineData("8 8 0 0 1 20 20", 2)]
+    [InlineData("7 9 0 0 1 20 20", 2)]
+    [InlineData("7 8 0 0 0 20 20", 2)]
+    [InlineData("nonsense", 2)]
+    public void The_kernels_table_is_read_again_only_after_a_connection_has_opened_or_closed(string later, int reads)
+    {
+        var (counters, count) = ("7 8 0 0 1 20 20", 0);
+        string[] Read(string path)
+        {
+            count += path == "/proc/net/tcp" ? 1 : 0;
+            return path switch
+            {
+                "/proc/net/snmp" =>
+                [
+                    "Tcp: MaxConn ActiveOpens PassiveOpens AttemptFails EstabResets CurrEstab InSegs OutSegs",
+                    $"Tcp: -1 {counters}",
+                ],
+                "/proc/net/tcp" => ["   1: 6400000A:1538 0700000A:9C40 01 00000000:00000000"],
+                _ => throw new FileNotFoundException(),
+            };
+        }
+
+        var table = new ConnectionTable(Read);
+        Assert.Equal([Client(40000)], table.List([s_vip]));
+        counters = later;
+        Assert.Equal([Client(40000)], table.List([s_vip]));
+        Assert.Equal(reads, count);
+        Assert.Empty(table.List([IPAddress.Loopback]));
+    }
+
     private static ClientConnection Client(int port) =>
         new(new IPEndPoint(s_vip, 5432), new IPEndPoint(IPAddress.Parse("10.0.0.7"), port));
 
