@@ -19,7 +19,7 @@ internal static class BackgroundProcess
         // Leave the other cores to the daemon.
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
         // The daemon's unit tunes the JIT for a mostly idle process, which does not suit this work.
-        start.Environment.Remove("DOTNET_TieredCompilation");
+        start.Environment.Remove("DOTNET_TC_CallCounting");
         return start;
     }
 }

@@ -32,10 +32,8 @@ become_guest() {
       > "/etc/systemd/network/n$n.network"
     echo "10.88.0.2$n n$n" >> /etc/hosts
   done
-  # As in deploy/lab/kernels: these take minutes of CPU time under emulation.
+  # The history writer takes minutes of CPU time under emulation.
   echo 'history-events = 0' >> /etc/ha/node.conf
-  mkdir -p /etc/systemd/system/ha.service.d
-  printf '[Service]\nEnvironment=DOTNET_TieredCompilation=1 DOTNET_TC_CallCounting=0\n' > /etc/systemd/system/ha.service.d/lab.conf
 }
 
 # Accepts the SSH key on standard input, and uses it. Its text is also the key of fence_xvm.
