@@ -22,6 +22,7 @@ public sealed class ManualTests(ITestOutputHelper log)
     [InlineData("    ha start|new NAME", "no test runs `ha new NAME`")]
     [InlineData("    ha node drain", "no test runs `ha node drain`")]
     [InlineData("Nothing.", "no page shows `ha status`")]
+    [InlineData("Nothing.", "scsi.txt: docs/storage.md has no code block with `vgcreate`")]
     public void A_page_and_the_scripts_cannot_drift_apart(string page, string expected)
     {
         var folder = Directory.CreateTempSubdirectory("ha-manual");
