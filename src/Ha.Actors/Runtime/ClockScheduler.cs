@@ -85,7 +85,8 @@ public sealed class ClockScheduler : SchedulerBase, IDisposable
     private TimeSpan NextRepeat(TimeSpan dueAt, TimeSpan interval)
     {
         var next = dueAt + interval > MonotonicClock ? dueAt + interval : MonotonicClock + interval;
-        return _alignsRepeats && interval.TotalSeconds >= 1 ? TimeSpan.FromSeconds(Math.Round(next.TotalSeconds)) : next;
+        var isAligned = _alignsRepeats && interval.TotalSeconds >= 1;
+        return isAligned ? TimeSpan.FromSeconds(Math.Round(next.TotalSeconds)) : next;
     }
 
     private sealed class ClockTimer(

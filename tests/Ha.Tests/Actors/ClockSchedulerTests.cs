@@ -43,7 +43,7 @@ public sealed class ClockSchedulerTests : IDisposable
         Actions.ScheduleRepeatedly(TimeSpan.Zero, interval, () => _order.Add("repeat"));
         Actions.ScheduleOnce(interval * 3, () => _order.Add("once"));
         var dueAt = _scheduler.MonotonicClock + (interval * 3);
-        Assert.True(SpinWait.SpinUntil(() => _scheduler.MonotonicClock > dueAt, s_patience));
+        Eventually.True(() => _scheduler.MonotonicClock > dueAt);
         paused.Set();
         Assert.Equal(("repeat", "once", "repeat"), (Next(), Next(), Next()));
     }

@@ -4,7 +4,7 @@ namespace Ha.Resources.Agents.Vip;
 
 /// <summary>Lists this host's established TCP connections. Call it from one thread at a time.</summary>
 /// <remarks>The kernel visits every bucket of its hash table for that, which takes milliseconds even without any
-/// connection. So the list is read again only when TCP's counters show that a connection has opened or closed.</remarks>
+/// connection. So the list is read again only if TCP's counters show an opened or closed connection.</remarks>
 /// <param name="readLines">Reads a file below /proc/net.</param>
 public sealed class ConnectionTable(Func<string, IEnumerable<string>> readLines)
 {
