@@ -162,13 +162,15 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
             _appliedFrom = status.Lsn;
         }
 
-        var (members, eligible) = (cluster.Members, server.EligibleNodes);
+        // A standby keeps streaming while its node's daemon restarts.
+        var present = cluster.Members.Union(cluster.Nodes.Where(cluster.IsHostUp)).ToList();
+        var eligible = server.EligibleNodes;
         var view = new SyncView(
             cluster.Self, server.Settings.Rule, record, _applied, _appliedFrom, status.Lsn,
             status.Standbys
                 .Select(standby => new StandbyView(
                     standby.Name,
-                    standby.State == "streaming" && members.Contains(standby.Name) && eligible.Contains(standby.Name)
+                    standby.State == "streaming" && present.Contains(standby.Name) && eligible.Contains(standby.Name)
                         && !facts.SlowsCommits(standby.Name, server.Settings.Rule.ContinuesWithoutStandbys),
                     standby.Flushed, server.PriorityOf(standby.Name)))
                 .ToValueList(),

@@ -56,7 +56,7 @@ public sealed record SyncList(ValueList<string> Standbys, int Needed)
 public sealed record SyncRule(int Needed, bool ContinuesWithoutStandbys);
 
 /// <summary>The primary's view of a connected standby.</summary>
-/// <param name="IsStreaming">True if the standby is streaming and its node is a cluster member.</param>
+/// <param name="IsStreaming">True if the standby is streaming and the cluster reaches its host.</param>
 /// <param name="Flushed">The LSN up to which the standby has flushed WAL.</param>
 /// <param name="Priority">See <see cref="DatabaseNames.SyncPriority"/>.</param>
 public sealed record StandbyView(string Node, bool IsStreaming, ulong Flushed, int Priority = 0);

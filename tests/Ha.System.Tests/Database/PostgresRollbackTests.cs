@@ -239,6 +239,21 @@ public sealed class PostgresRollbackTests
     private static string AutoFile(ServerFarm farm, string node) =>
         File.ReadAllText($"{farm.DataOf(node)}/postgresql.auto.conf");
 
+    // The mark on n3 shows when the primary has considered the list again.
+    [Fact, Requires(Need.Root, Need.Postgres)]
+    public async Task A_streaming_standby_stays_synchronous_while_its_daemon_restarts()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2", "n3"], ("when_alone", "go-on"));
+        await Task.WhenAll(farm.Done("n1", "start"), farm.Done("n2", "start"), farm.Done("n3", "start"));
+        await farm.Done("n1", "promote");
+        await Task.WhenAll(farm.Follows("n2", "n1"), farm.Follows("n3", "n1"));
+        await farm.Until("both standbys", () => Task.FromResult(farm.Record is { Needed: 1, SyncStandbys: ["n2", "n3"] }));
+        farm.Cluster.LoseDaemon("n2");
+        farm.Cluster.Mark("n3", Ha.Databases.DatabaseNames.NoSync);
+        await farm.Until("a shorter list", () => Task.FromResult(!farm.Record!.SyncStandbys.Contains("n3")));
+        Assert.Equal("ANY 1 (\"n2\")", await farm.Ask("n1", "show synchronous_standby_names"));
+    }
+
     private static async Task TakesRoleBack(ServerFarm farm)
     {
         Assert.Equal("n1", farm.Record!.Primary);

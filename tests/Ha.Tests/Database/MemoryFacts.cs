@@ -40,6 +40,9 @@ internal sealed class MemoryCluster(params string[] nodes)
         }
     });
 
+    /// <summary>The node's daemon is gone, but its host is still up.</summary>
+    public void LoseDaemon(string node) => SetOption("/no-daemon", node);
+
     /// <summary>Sets a cluster option, as an administrator would.</summary>
     public void SetOption(string name, string value) => Change(() => _options[name] = value);
 
@@ -72,7 +75,8 @@ internal sealed class MemoryCluster(params string[] nodes)
 
         public bool IsActive => !cluster._gone.Contains(self);
 
-        public ValueList<string> Members => nodesOf().Where(node => !cluster._gone.Contains(node)).ToValueList();
+        public ValueList<string> Members =>
+            nodesOf().Where(node => !cluster._gone.Contains(node) && cluster.Option("/no-daemon") != node).ToValueList();
 
         public ValueList<System.Net.IPAddress> VirtualAddressesOf(string resource) =>
             cluster.Option("/vip") is { } address ? [System.Net.IPAddress.Parse(address)] : [];
