@@ -120,6 +120,12 @@ public sealed record ResourcePlan
     /// <summary>The operation in progress; null if there is none.</summary>
     public OperationInFlight? InFlight { get; init; }
 
+    /// <summary>The nodes on which a probe of the resource is planned or in progress.</summary>
+    public ValueList<string> UnprobedOn { get; init; }
+
+    /// <summary>Why a planned stop waits for a probe, whose result may cancel that stop; null if none does.</summary>
+    public string? StopAwaits { get; init; }
+
     /// <summary>The resource's final placement score on each node, by node name.</summary>
     public ValueMap<Score> Scores { get; init; }
 

@@ -52,6 +52,27 @@ public sealed class PagerTests
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    public void A_primary_that_is_probed_slowly_after_a_restart_is_no_outage(int nodes)
+    {
+        using var scene = Serving(nodes, """
+            resources.db { agent = "ocf:lab:c", op.monitor.timeout = 1m }
+            clones.dbs { of = db, meta.promotable = true }
+            constraints.location.primary { rsc = dbs, node = n1, role = Promoted, score = 100 }
+            constraints.location.standby { rsc = dbs, node = n2, role = Promoted, score = 50 }
+            constraints.colocation.beside { rsc = web, with-rsc = dbs, with-rsc-role = Promoted, score = INFINITY }
+            op-defaults.timeout = 1m
+            """);
+        scene.Until(() => scene.Cluster["n1"].Truth.Promoted.Contains("db") && scene.Where("web") == "n1");
+        scene.Cluster["n1"].AgentFaults = new() { MaxDuration = TimeSpan.FromSeconds(50) };
+        scene.Cluster.Leave("n1", keepsResources: true, TimeSpan.FromSeconds(3));
+        scene.Stays(() => scene.Where("web") == "n1", seconds: 120);
+        Assert.DoesNotMatch(
+            "CRITICAL|will move|chosen for promotion", string.Join('\n', scene.Cluster.Pager!.Alerts.Select(one => one.Text)));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
     public void A_failed_fencing_and_a_broken_standby_are_one_incident_that_ends_when_the_service_runs(int nodes)
     {
         using var scene = Serving(nodes, "groups.www.members = [site, web]");

@@ -98,10 +98,12 @@ internal static class ResourceConditions
                 continue;
             }
 
-            var change = HasProblem(planned) ? PlannedChange(planned) : null;
-            var outage = !isDown ? null : MayRunOutOfReach(input, resource) ? "may be down" : "is down";
+            var awaited = AwaitedProbe(input, resource, isDown);
+            var change = HasProblem(planned) && awaited is null ? PlannedChange(planned) : null;
+            var outage = !isDown ? null
+                : awaited is not null || MayRunOutOfReach(input, resource) ? "may be down" : "is down";
             var state = string.Join(" and ", new[] { outage, change }.OfType<string>());
-            var reason = planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource);
+            var reason = awaited ?? (planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource));
             var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
             state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
             var failure = failedOn.IsEmpty ? null
@@ -112,9 +114,31 @@ internal static class ResourceConditions
             {
                 Trigger = failure is null ? null : $"{id}@{failure.Node}",
                 FailedAt = failure?.At ?? 0,
-                IsProbing = isDown && resource is { ActiveOn.IsEmpty: true, InFlight.Task: OperationName.Monitor },
+                IsProbing = isDown && MayBeFoundRunning(resource),
             };
         }
+    }
+
+    private static bool MayBeFoundRunning(ResourcePlan resource) =>
+        resource is { UnprobedOn.IsEmpty: false, FailedOn.IsEmpty: true }
+        && (resource.ActiveOn.IsEmpty || HealthRules.LacksPromotion(resource));
+
+    // Until a restarted daemon has probed a primary, the plan promotes another instance and moves what depends on it.
+    // Those actions wait for the probe, and its result usually cancels them.
+    private static string? AwaitedProbe(HealthInput input, ResourcePlan resource, bool isDown)
+    {
+        if (!input.View.IsActive || !resource.FailedOn.IsEmpty)
+        {
+            return null;
+        }
+
+        if (!isDown)
+        {
+            return resource.StopAwaits;
+        }
+
+        return HealthRules.LacksPromotion(resource) && MayBeFoundRunning(resource) && !resource.ActiveOn.IsEmpty
+            ? $"its state on {CauseText.Join(resource.UnprobedOn)} is not known yet (waiting for a probe there)" : null;
     }
 
     private static string WithFailure(

@@ -84,6 +84,10 @@ internal sealed class LiveHolds
     /// none.</summary>
     public HistoryEntry? InProgress(string resource, string node) => _inProgress.GetValueOrDefault((resource, node));
 
+    /// <summary>True if a probe of a resource (given by its history ID) is planned or in progress on a node.</summary>
+    public bool IsUnprobed(string resource, PolicyNode node) =>
+        _probes.GetValueOrDefault(resource)?.Exists(probe => probe.Node == node) == true;
+
     /// <summary>Returns why an action must wait. The result has an empty cause code if the action need not
     /// wait.</summary>
     public Why Of(PolicyAction action) => AllOf(action) is [var first, ..] ? first.Why : new Why(Cause.None, "");

@@ -90,8 +90,17 @@ internal static class LiveResources
                     && ResourceSettings.TargetRole(instance) != Role.Stopped),
             NeedsPromotion = NeedsPromotion(instances[0]),
             InFlight = InFlight(run, holds, instances),
+            UnprobedOn = report is null ? [] : Names(run, node => holds.IsUnprobed(instances[0].HistoryId, node)),
+            StopAwaits = report is null ? null : AwaitedProbe(holds, instances),
         };
     }
+
+    private static string? AwaitedProbe(LiveHolds holds, List<PolicyResource> instances) => (
+        from action in instances.SelectMany(instance => instance.Actions)
+        where action is { Task: Tasks.Stop, IsOptional: false, IsRunnable: true }
+        from hold in holds.AllOf(action)
+        where hold.Why.Code == Cause.WaitsForProbe
+        select hold.Why.Text).FirstOrDefault();
 
     // If a cloned group lacks a node, that explains all of its members better than their colocation with the first.
     private static ResourcePlan ReportOf(SchedulerReport report, PolicyResource instance) =>
