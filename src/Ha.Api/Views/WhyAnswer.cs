@@ -274,6 +274,8 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         { Code: Cause.Running, ActiveOn: [var node], InFlight: { Task: OperationName.Start } start }
             when start.Node == node =>
             $"{resource.Id} is starting on {node}",
+        { PromotedOn.IsEmpty: false } =>
+            $"{resource.Id} is started on {CauseText.Join(resource.ActiveOn)} (promoted on {CauseText.Join(resource.PromotedOn)})",
         _ => $"{resource.Id} is started on {CauseText.Join(resource.ActiveOn)}",
     };
 
