@@ -3,6 +3,7 @@ using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
@@ -64,6 +65,9 @@ internal static class FeatureLevels
     /// <summary>The first level at which <c>ha:vip</c> has a provider move its address.</summary>
     public const int ProviderAddresses = 4;
 
+    /// <summary>The first level that knows <see cref="LocalState.Accept"/>. A lower one refuses a file with it.</summary>
+    public const int AcceptedLocalState = 4;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -103,6 +107,10 @@ internal static class FeatureLevels
         new("secrets in a check", CheckSecrets, Adds(configuration =>
             configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
                 .Where(one => CommandSecrets.ReferencesOf(one).Any()).Select(one => one.Id))),
+        new(LocalState.Accept, AcceptedLocalState, Adds(configuration =>
+            configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
+                .Select(one => (one.Id, one.Meta)).Append((Id: "", Meta: configuration.ResourceDefaults))
+                .Where(one => one.Meta.FindFirst(LocalState.Accept) is not null).Select(one => one.Id))),
         new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
             .Where(one => one.Kind == ProcedureNames.RollingRestart).Select(one => one.Id))),
         new("alerts to Alertmanager and PagerDuty", Pagers, Adds(configuration => configuration.Alerts

@@ -14,12 +14,16 @@ public sealed class FeatureLevelTests
     public FeatureLevelTests() =>
         _world.Do("transient n1 #ha-feature-level 3; transient n2 #ha-feature-level 3; transient n3 #ha-completes-restarts true");
 
-    [Theory, InlineData(3, true), InlineData(4, false)]
-    public void A_secret_in_a_check_waits_until_all_nodes_are_upgraded(int level, bool isRefused)
+    [Theory]
+    [InlineData("resources.a.check.command = [/a, \"secret://a\"]", 3, true)]
+    [InlineData("resources.a.check.command = [/a, \"secret://a\"]", 4, false)]
+    [InlineData("resources.a.meta.accept-local-state = true", 3, true)]
+    [InlineData("rsc-defaults.accept-local-state = false", 3, true)]
+    [InlineData("resources.a.meta.accept-local-state = true", 4, false)]
+    public void A_new_setting_waits_until_all_nodes_are_upgraded(string setting, int level, bool isRefused)
     {
         _world.Do($"transient n1 #ha-feature-level 4; transient n2 #ha-feature-level 4; transient n3 #ha-feature-level {level}");
-        var next = ClusterFileReader.ReadText("resources.a { agent = \"systemd:a\", check.command = [/a, \"secret://a\"] }")
-            .Configuration!;
+        var next = ClusterFileReader.ReadText($"resources.a.agent = \"systemd:a\"\n{setting}").Configuration!;
         var refusal = FeatureLevels.Refusal(
             new CibChange.SetConfiguration(next, "", null, ""), _world.Cib, _world.Cib with { Configuration = next });
         Assert.Equal(isRefused, refusal is not null);
