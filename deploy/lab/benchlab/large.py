@@ -10,7 +10,7 @@ from benchlab.plan import Series
 from benchlab.results import Figures, Settings
 from benchlab.trial import Trial
 
-STEP_LIMIT_SECONDS = 300
+STEP_LIMIT_SECONDS = 600
 
 
 class LargeTrial(Trial):
