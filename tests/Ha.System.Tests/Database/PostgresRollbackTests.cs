@@ -246,7 +246,6 @@ public sealed class PostgresRollbackTests
         using var farm = await ServerFarm.Make(["n1", "n2", "n3"], ("when_alone", "go-on"));
         await Task.WhenAll(farm.Done("n1", "start"), farm.Done("n2", "start"), farm.Done("n3", "start"));
         await farm.Done("n1", "promote");
-        await Task.WhenAll(farm.Follows("n2", "n1"), farm.Follows("n3", "n1"));
         await farm.Until("both standbys", () => Task.FromResult(farm.Record is { Needed: 1, SyncStandbys: ["n2", "n3"] }));
         farm.Cluster.LoseDaemon("n2");
         farm.Cluster.Mark("n3", Ha.Databases.DatabaseNames.NoSync);
