@@ -63,6 +63,13 @@ class BenchmarkTests(DirectoryTestCase):
             self.assertTrue(lines[1].endswith(verdict), lines[1])
             self.assertEqual(verdict == "WORSE", is_worse)
 
+    def test_every_failover_at_default_settings_is_compared_with_the_baseline(self) -> None:
+        planned = plan.select(["service", "postgresql", "redis", "mariadb", "vrrp"], True)
+        events = {(series.section, event) for series in planned for event in series.events}
+        measured = {(one.section, event) for one in planned if one.product == "baseline" for event in one.events}
+        self.assertEqual(events, measured)
+        self.assertEqual(events, {(section, event) for section, event, figure in baseline.ROWS if figure == "outage_s"})
+
     def test_a_failure_ends_only_its_own_event(self) -> None:
         with redirect_stdout(io.StringIO()):
             cells = repeat(FailingTrial(plan.Series("redis", "ha", ("off", "hung")), SETTINGS, "bm"), RuntimeError)

@@ -2,7 +2,7 @@
 
 from statistics import median
 
-from benchlab.plan import EVENTS, HOST_FAILURES
+from benchlab.plan import EVENTS, FAILURES, HOST_FAILURES, ROUTER_EVENTS
 from benchlab.results import Cell, Results
 from benchlab.summary import describe, is_complete, ratio
 
@@ -11,6 +11,8 @@ ROWS = (
     *(("service", event, "outage_s") for event in EVENTS),
     *(("service", event, "after_fencing_s") for event in HOST_FAILURES),
     *(("postgresql", event, "outage_s") for event in EVENTS),
+    *((section, event, "outage_s") for section in ("redis", "mariadb") for event in FAILURES),
+    *(("vrrp", event, "outage_s") for event in ROUTER_EVENTS),
     *(("large", "scale", figure) for figure in ("form_s", "form_cpu_s", "start_s", "start_cpu_s", "after_fencing_s")),
 )
 

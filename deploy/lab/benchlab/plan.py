@@ -3,10 +3,11 @@
 from dataclasses import dataclass, replace
 
 SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "cost", "large", "random")
-BASELINE_SECTIONS = ("service", "postgresql", "large")
+BASELINE_SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "large")
 HOST_FAILURES = ("off", "hung")
 FAILURES = (*HOST_FAILURES, "killed")
 EVENTS = (*FAILURES, "move")
+ROUTER_EVENTS = ("host", "daemon", "planned")
 RANDOM_SEED = 1
 # The layouts of deploy/lab/random-faults. Some have a counterpart that gets the same rounds under Pacemaker.
 UNDER_PACEMAKER = {"pair": "pacemaker", "unfenced": "pcmk-unfenced", "trio": "pcmk-trio"}
@@ -55,10 +56,10 @@ SERIES = (
     Series("redis", "ha", FAILURES),
     Series("mariadb", "ha", FAILURES),
     Series("mariadb", "pacemaker", ("killed",)),
-    Series("vrrp", "ha", ("host", "daemon", "planned")),
-    Series("vrrp", "keepalived", ("host", "daemon", "planned")),
-    Series("vrrp", "ha", ("host", "daemon", "planned"), 100),
-    Series("vrrp", "keepalived", ("host", "daemon", "planned"), 100),
+    Series("vrrp", "ha", ROUTER_EVENTS),
+    Series("vrrp", "keepalived", ROUTER_EVENTS),
+    Series("vrrp", "ha", ROUTER_EVENTS, 100),
+    Series("vrrp", "keepalived", ROUTER_EVENTS, 100),
     Series("cost", "ha", ("form", "idle")),
     Series("cost", "pacemaker", ("form", "idle")),
     Series("large", "ha", ("scale",)),
