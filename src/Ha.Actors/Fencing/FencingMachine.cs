@@ -11,7 +11,9 @@ namespace Ha.Actors.Fencing;
 /// to.</param>
 /// <param name="MayFail">True if a failure does not fail the level, as when power is restored after a successful
 /// off.</param>
-public sealed record FencingStep(Primitive Device, string Action, int Attempt, bool MayFail);
+/// <param name="WithFullTimeout">For a status query with the short timeout, the device for repeating it.</param>
+public sealed record FencingStep(
+    Primitive Device, string Action, int Attempt, bool MayFail, Primitive? WithFullTimeout = null);
 
 /// <summary>The progress of one fencing request.</summary>
 /// <param name="Target">The node to fence.</param>
@@ -56,13 +58,15 @@ public abstract record FencingNext
 /// broken device does not block a failover.</para>
 /// <para>Where <see cref="WrongDeviceRules"/> doubt a device's "off", its level begins with a status query, and fails
 /// unless the answer is "on". Once a hypervisor has reported the guest as on, no other hypervisor is tried, because it
-/// would report success for a guest that it does not run.</para>
+/// would report success for a guest that it does not run. The query has a short timeout, so that a device that is down
+/// delays the other queries only briefly. A device that needs longer is asked again after them.</para>
 /// <para>If no level succeeds, or no device can reach the target, the request fails. Fencing is never assumed to have
 /// worked.</para>
 /// </remarks>
 public static class FencingMachine
 {
     private const string Status = "status";
+    private const string StatusTimeout = "pcmk_status_timeout";
 
     /// <summary>Returns the steps that fence a target. A reboot with several devices in one level becomes all off, then
     /// all on.</summary>
@@ -88,7 +92,7 @@ public static class FencingMachine
                 continue;
             }
 
-            steps.AddRange(mustBeOn.Select(one => new FencingStep(ForQuery(one), Status, attempt, MayFail: false)));
+            steps.AddRange(mustBeOn.Select(one => QueryOf(one, attempt)));
             var others = devices.Where(device => !StorageFencing.IsDevice(device)).ToList();
             if (others.Count < devices.Count && action == "on")
             {
@@ -128,18 +132,24 @@ public static class FencingMachine
         return Plan(configuration, target, action, forbidden.AddRange(watchdogs), offBy);
     }
 
-    // The query gets one short try and no delay, so that a hypervisor that is down holds up the others only briefly.
-    private static Primitive ForQuery(Primitive device)
+    // A query gets one try and no delay. A configured pcmk_status_timeout replaces both of its timeouts.
+    private static FencingStep QueryOf(Primitive device, int attempt)
     {
-        var parameters = FencingDevices.ParametersOf(device).Remove("pcmk_delay_base").Remove("pcmk_delay_max");
-        var timeout = FencingDevices.TimeoutOf(Status, parameters, PowerStatusRules.QueryTimeout);
-        var values = parameters.SetItem("pcmk_status_retries", "1")
-            .SetItem("pcmk_status_timeout", $"{(long)timeout.TotalMilliseconds}ms");
-        return device with
+        var once = FencingDevices.ParametersOf(device).Remove("pcmk_delay_base").Remove("pcmk_delay_max")
+            .SetItem("pcmk_status_retries", "1");
+        if (once.ContainsKey(StatusTimeout))
         {
-            Parameters = [AttributeSet.Of("query", [.. values.Select(pair => new NameValue(pair.Key, pair.Value))])],
-        };
+            return new(WithParameters(device, once), Status, attempt, MayFail: false);
+        }
+
+        var brief = once.SetItem(StatusTimeout, $"{(long)PowerStatusRules.QueryTimeout.TotalMilliseconds}ms");
+        return new(WithParameters(device, brief), Status, attempt, MayFail: false, WithParameters(device, once));
     }
+
+    private static Primitive WithParameters(Primitive device, ValueMap<string> values) => device with
+    {
+        Parameters = [AttributeSet.Of("query", [.. values.Select(pair => new NameValue(pair.Key, pair.Value))])],
+    };
 
     /// <summary>Returns the power switches that a reboot may have left off when it ended at its current step.</summary>
     /// <param name="progress">The progress.</param>
@@ -177,7 +187,7 @@ public static class FencingMachine
         var step = progress.Steps[progress.At];
         if (!succeeded && !step.MayFail)
         {
-            return AfterFailure(progress, step, text, isTimeOver);
+            return AfterFailure(isTimeOver ? WithRepeatedQuery(progress, step) : progress, step, text, isTimeOver);
         }
 
         if (step.Action == Status && text == FenceResult.Off)
@@ -207,6 +217,26 @@ public static class FencingMachine
         var others = progress.Steps.Where(step => step.Attempt > attempt && WrongDeviceRules.IsHypervisor(step.Device))
             .Select(step => step.Attempt).ToHashSet();
         return progress with { Steps = [.. progress.Steps.Where(step => !others.Contains(step.Attempt))] };
+    }
+
+    // Repeats the level of a query that has run out of its short timeout, unless the device is used later anyway. That
+    // comes before the next level without a query, where another hypervisor could report success for this one's guest.
+    private static FencingProgress WithRepeatedQuery(FencingProgress progress, FencingStep query)
+    {
+        var later = progress.Steps.Where(step => step.Attempt > query.Attempt).ToList();
+        if (query.WithFullTimeout is null || later.Exists(step => step.Device.Id == query.Device.Id))
+        {
+            return progress;
+        }
+
+        var lastQueried = later.GroupBy(step => step.Attempt)
+            .TakeWhile(level => level.Any(step => step.WithFullTimeout is not null))
+            .Select(level => level.Key).LastOrDefault(query.Attempt);
+        var before = progress.Steps.Where(step => step.Attempt <= lastQueried);
+        var repeated = progress.Steps.Where(step => step.Attempt == query.Attempt)
+            .Select(step => new FencingStep(step.WithFullTimeout ?? step.Device, step.Action, lastQueried + 1, step.MayFail));
+        var after = later.Where(step => step.Attempt > lastQueried).Select(step => step with { Attempt = step.Attempt + 1 });
+        return progress with { Steps = [.. before, .. repeated, .. after] };
     }
 
     private static FencingNext AfterFailure(

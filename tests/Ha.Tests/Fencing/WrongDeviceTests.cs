@@ -13,6 +13,7 @@ public sealed class WrongDeviceTests
     private const string Bmc = "fencing.bmc { agent = fence_ipmilan, targets = [n2] }\n";
     private const string Hypervisors = "fencing { a.agent = fence_virsh, b.agent = fence_xvm }\n";
     private const string Levels = "fencing-levels.n2 = ";
+    private const string TimedOut = "timed out";
 
     // The columns are the file, the devices that are wrong about n2, those that now report it as off, the calls, and
     // the devices that have fenced it.
@@ -52,6 +53,43 @@ public sealed class WrongDeviceTests
     public void A_test_never_starts_a_guest_that_has_just_migrated(string levels, string calls) => Assert.Equal(
         (calls, ""),
         Fence(WorldWith(Hypervisors + Levels + levels, ""), _ => new(true, FenceResult.Off, "", default), true));
+
+    // The columns are the levels, the devices that are wrong about n2, whether it is a test, the calls, and the devices
+    // that have fenced it. The query of "slow" takes 8 s, that of "dead" never ends, and "other" lacks the guest.
+    [Theory]
+    [InlineData("[[slow]]", "", true, "slow status, slow status, slow reboot", "slow")]
+    [InlineData("[[slow], [other]]", "slow", false, "slow status, other status, slow status, slow reboot", "slow")]
+    [InlineData("[[slow], [other]]", "", true, "slow status, other status, slow status, slow reboot", "slow")]
+    [InlineData("[[slow], [other]]", "other", false, "slow status, other status, slow reboot", "slow")]
+    [InlineData("[[dead], [power]]", "", true, "dead status, dead status, power reboot", "power")]
+    [InlineData("[[dead], [other], [power]]", "other", false, "dead status, other status, dead reboot, power reboot", "power")]
+    [InlineData("[[dead], [slow]]", "", true, "dead status, slow status, slow status, slow reboot", "slow")]
+    [InlineData("[[dead]]", "", true, "dead status, dead status", "")]
+    [InlineData("[[limited]]", "", true, "limited status", "")]
+    public void A_slow_hypervisor_is_asked_again_after_the_other_queries(
+        string levels, string wrong, bool isRunning, string calls, string by)
+    {
+        const string Devices = """
+            fencing { slow.agent = fence_virsh, dead.agent = fence_virsh, other.agent = fence_virsh }
+            fencing.limited { agent = fence_virsh, params.pcmk_status_timeout = 3s }
+
+            """;
+        var world = WorldWith(Devices + Levels + levels, wrong);
+        Assert.Equal((calls, by), Fence(world, Answer, isRunning));
+
+        FenceResult Answer(FencingStep step)
+        {
+            var parameters = FencingDevices.ParametersOf(step.Device);
+            var timeout = FencingDevices.TimeoutOf(step.Action, parameters, world.Cib.Configuration);
+            return step.Device.Id switch
+            {
+                "other" when step.Action == "status" => new(true, FenceResult.Off, "", default),
+                "power" or "other" => new(true, "", "", default),
+                "slow" or "limited" when timeout > TimeSpan.FromSeconds(8) => new(true, "", "", default),
+                _ => new(false, TimedOut, "", timeout),
+            };
+        }
+    }
 
     [Fact]
     public void The_query_is_short_and_leaves_nothing_to_switch_on()
@@ -124,7 +162,7 @@ public sealed class WrongDeviceTests
         {
             calls.Add($"{step.Device.Id} {step.Action}");
             var result = answer(step);
-            next = FencingMachine.After(progress, result.Succeeded, result.Text);
+            next = FencingMachine.After(progress, result.Succeeded, result.Text, isTimeOver: result.Text == TimedOut);
         }
 
         return (string.Join(", ", calls), (next as FencingNext.Succeeded)?.Devices ?? "");
