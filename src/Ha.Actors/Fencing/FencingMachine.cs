@@ -233,9 +233,10 @@ public static class FencingMachine
             .TakeWhile(level => level.Any(step => step.WithFullTimeout is not null))
             .Select(level => level.Key).LastOrDefault(query.Attempt);
         var before = progress.Steps.Where(step => step.Attempt <= lastQueried);
-        var repeated = progress.Steps.Where(step => step.Attempt == query.Attempt)
-            .Select(step => new FencingStep(step.WithFullTimeout ?? step.Device, step.Action, lastQueried + 1, step.MayFail));
-        var after = later.Where(step => step.Attempt > lastQueried).Select(step => step with { Attempt = step.Attempt + 1 });
+        var repeated = progress.Steps.Where(step => step.Attempt == query.Attempt).Select(step =>
+            new FencingStep(step.WithFullTimeout ?? step.Device, step.Action, lastQueried + 1, step.MayFail));
+        var after = later.Where(step => step.Attempt > lastQueried)
+            .Select(step => step with { Attempt = step.Attempt + 1 });
         return progress with { Steps = [.. before, .. repeated, .. after] };
     }
 
