@@ -94,7 +94,7 @@ internal sealed class RedisFollower(RedisServer server)
         await facts.Publish(JoinRequest, hasJoined ? null : status.RunId, cancel);
         if (!isListed && record.Primary != self)
         {
-            server.Acknowledgments = RedisAcknowledgments.None;
+            server.Link.Acknowledgments = RedisAcknowledgments.None;
         }
 
         Error = isListed ? "" : $"waiting for the resource agent on the primary {record.Primary} to enable this replica's login (a Redis ACL user for replication), which it does automatically";
@@ -115,8 +115,8 @@ internal sealed class RedisFollower(RedisServer server)
         // A link that the agent did not set up has another user, which the primary cannot lock out.
         if (isPointed && status.IsLinked && (server.IsComplete(status) || _pointedRun == status.RunId))
         {
-            server.Files.Write(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
-            (Error, server.Acknowledgments, _backoff) = ("", RedisAcknowledgments.Possible, s_firstBackoff);
+            server.Link.MarkSynchronized(record, status);
+            (Error, _backoff) = ("", s_firstBackoff);
             return;
         }
 
@@ -134,7 +134,7 @@ internal sealed class RedisFollower(RedisServer server)
         }
 
         (_pointedAt, _pointedRun) = (server.Time.GetTimestamp(), status.RunId);
-        server.Acknowledgments = server.Acknowledgments.BeforeConnecting(status);
+        server.Link.Begin(new RedisLinkAttempt(record, address, status));
         if (isPointed)
         {
             // REPLICAOF with an unchanged address does nothing, so detach first to force a reconnect.

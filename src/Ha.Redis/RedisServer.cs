@@ -51,14 +51,13 @@ internal sealed class RedisServer : DatabaseServer
 
     public SyncedAppendFile Synced => field ??= new(this);
 
+    public RedisLink Link => field ??= new(Files);
+
     /// <summary>The configuration as it was when the server was started or found running.</summary>
     public RedisConfig Config => _config ??= File.Exists(Settings.ConfigFile) ? ReadConfig() : new RedisConfig([]);
 
     /// <summary>True if the server answered the last status query with BUSY, because a script is running.</summary>
     public bool IsRunningScript { get; private set; }
-
-    /// <summary>Whether the server may have acknowledged writes, which it may then have lost in a restart.</summary>
-    public RedisAcknowledgments Acknowledgments { get; set; } = RedisAcknowledgments.Possible;
 
     /// <summary>The most recently queried status, or null if the server has not responded since it was last
     /// stopped.</summary>
@@ -182,6 +181,7 @@ internal sealed class RedisServer : DatabaseServer
             Files.Write(Marker! with { Run = "loading" });
         }
 
+        Link.Track(status);
         LastStatus = status;
         MarkReplied();
         return status;
@@ -321,7 +321,7 @@ internal sealed class RedisServer : DatabaseServer
 
         // A replica that was listed only after it started, and has not connected yet, has acknowledged nothing.
         var own = Describe(status);
-        return record is not null && !Acknowledgments.ArePossible(status) && Facts.AcceptedLoss is null
+        return record is not null && !Link.Acknowledgments.ArePossible(status) && Facts.AcceptedLoss is null
             && (own.SystemId == 0 || (own.SystemId == record.SystemId && own.Trust == DataTrust.Partial))
                 ? new DataReport(self, record.SystemId, default, own.IsAtRest) : own;
     }

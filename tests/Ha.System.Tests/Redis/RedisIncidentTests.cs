@@ -104,6 +104,29 @@ public sealed class RedisIncidentTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task A_replica_whose_link_was_up_only_between_two_queries_takes_part_in_a_failover()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2", "n3");
+        await farm.Done("n3", "stop");
+        await farm.Voters("n2");
+        await farm.Shell("n3", "rm -rf appendonlydir dump.rdb");
+        await farm.Ask("n1", "mset a 1 b 2 c 3 d 4 e 5", "wait 1 2000", "config set rdb-key-save-delay 200000");
+        await farm.Done("n3", "start");
+        await farm.Until("the copy to begin", async () =>
+            (await farm.Ask("n1", "info replication")).Contains("connected_slaves:2", StringComparison.Ordinal));
+
+        // Without INFO, the agent cannot see the link.
+        await farm.Ask("n3", "acl setuser default -info");
+        await farm.Ask("n1", "set late 1");
+        await farm.Answers("n3", "1", "get late");
+        await farm.Kill("n1");
+        await farm.Ask("n3", "acl setuser default +info");
+
+        await farm.Done("n2", "promote");
+        await farm.Answers("n2", "1", "get late");
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task A_new_daemon_reports_a_primary_that_does_not_respond_as_promoted()
     {
         using var farm = await RedisFarm.Make("n1", "n2");

@@ -220,4 +220,27 @@ public sealed class RedisDecisionTests
         Assert.False(RedisAcknowledgments.None.ArePossible(now));
         Assert.True(RedisAcknowledgments.Possible.BeforeConnecting(now).ArePossible(now));
     }
+
+    [Theory]
+    [InlineData("a y 300 10.0.0.1 6379", true)]
+    [InlineData("a y 256 127.0.0.1 1", true)]
+    [InlineData("a y 255 10.0.0.1 6379", false)]
+    [InlineData("a x 300 10.0.0.1 6379", false)]
+    [InlineData("a y 400 10.0.0.1 6379", false)]
+    [InlineData("a y 300 10.0.0.9 6379", false)]
+    [InlineData("b y 300 10.0.0.1 6379", false)]
+    [InlineData("b y 300 127.0.0.1 1", false)]
+    public void A_replica_has_synchronized_if_it_has_taken_the_ID_and_the_offset_of_the_primary(
+        string now, bool expected)
+    {
+        static RedisStatus Status(string[] words) => RedisStatus.Parse(
+            $"run_id:{words[0]}\nrole:slave\nmaster_replid:{words[1]}\nmaster_repl_offset:{words[2]}\n"
+            + $"master_host:{words[3]}\nmaster_port:{words[4]}\nmaster_link_status:down\n")!;
+
+        Assert.True(SyncRecord.TryParse("5 7 n1 1 2:0/100 n2,n3", out var record));
+        var attempt = new RedisLinkAttempt(record!, "10.0.0.1", Status("a x 400 127.0.0.1 1".Split(' ')));
+
+        Assert.Equal(expected, attempt.HasSynchronized(Status(now.Split(' '))));
+        Assert.False(attempt.HasSynchronized(Status(now.Split(' ')) with { IsLoading = true }));
+    }
 }
