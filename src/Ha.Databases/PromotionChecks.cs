@@ -418,10 +418,13 @@ public static class PromotionChecks
     private static string HowToGetPosition(ClusterView cluster, List<string> missing)
     {
         var offline = string.Join(" or ", missing.Except(cluster.Members));
-        var online = string.Join(" or ", missing.Intersect(cluster.Members));
+        var incomplete = cluster.Reports.Where(report => report.Trust == DataTrust.Partial)
+            .Select(report => report.Node);
+        var online = string.Join(" or ", missing.Intersect(cluster.Members).Except(incomplete));
         if (online.Length == 0)
         {
-            return $"Bring node {offline} back online";
+            return offline.Length > 0 ? $"Bring node {offline} back online"
+                : "The data there may be incomplete, as after a crash, so the cluster cannot tell whether there is such a transaction";
         }
 
         return $"The cluster needs the replication position of {online}. "

@@ -87,6 +87,24 @@ public sealed class PromotionAdviceTests
     }
 
     [Theory]
+    [InlineData("n1 n3", "The data there may be incomplete")]
+    [InlineData("n1", "The cluster needs the replication position of n3. ")]
+    public void The_advice_does_not_ask_for_the_position_of_a_node_that_has_reported(string reported, string advice)
+    {
+        Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2,n3", out var record));
+        var cluster = new ClusterView("db", "n2", record, ["n1", "n2", "n3"], ["n1", "n2", "n3"])
+        {
+            Members = ["n1", "n2", "n3"],
+            Reports = [.. reported.Split(' ').Select(node => DataReport.Parse(node, "0 1:0/100 partial-9")!)],
+        };
+        var own = new DataReport("n2", 9, new WalPosition(1, 0x200), IsAtRest: true);
+
+        var answer = PromotionChecks.Decide(new PromotionView(cluster, own, new DatabasePolicy { IsVolatile = true }));
+
+        Assert.StartsWith(advice, Assert.IsType<PromotionAnswer.No>(answer).Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("1:0/50", "may exist only on n1")]
     [InlineData("2:0/900", "may have diverged from the data")]
     public void After_a_failed_promotion_of_adopted_data_no_other_node_is_promoted(string position, string reason)
