@@ -7,6 +7,7 @@ from string import Template
 
 from randomlab.layouts import LAYOUTS
 
+from benchlab.large import STEP_LIMIT_SECONDS
 from benchlab.plan import RANDOM_LAYOUTS, RANDOM_SEED, UNDER_PACEMAKER
 from benchlab.results import Cell, Results
 from benchlab.summary import describe, ratio
@@ -64,6 +65,7 @@ def render(results: Results) -> str:
         vrrp=_comparison(results, "vrrp", ROUTER_EVENTS, ROUTER),
         cost=_costs(results),
         large=_large(results.cell("large/ha", "scale")),
+        step_limit=STEP_LIMIT_SECONDS,
         random=_random(results),
         seed=RANDOM_SEED,
     )
