@@ -33,9 +33,10 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
     public async Task Stop(Snapshot? snapshot)
     {
         await host.StopAndMask(this, Unit, StopWithSbd);
-        if (snapshot?.Of == Manager.Pacemaker && HasChangedSince(snapshot.Cib, await File.ReadAllTextAsync(CibFile)))
+        if (snapshot?.Of == Manager.Pacemaker
+            && SnapshotChanges.Between(snapshot.Cib, await File.ReadAllTextAsync(CibFile)) is [_, ..] sections)
         {
-            throw new IOException("Pacemaker's configuration changed after the snapshot. Make no changes during a handover.");
+            throw new IOException($"Pacemaker's configuration ({string.Join(", ", sections)}) changed after the snapshot. Make no changes during a handover.");
         }
     }
 
@@ -119,10 +120,6 @@ internal sealed class PacemakerManager(string self, HostPrograms host) : ICluste
             return !await host.IsRunning(Unit);
         });
     }
-
-    private static bool HasChangedSince(string snapshot, string stored) =>
-        Parse(snapshot).Configuration != Parse(stored).Configuration
-        && CibEdit.VersionOf(XElement.Parse(stored)) != CibEdit.VersionOf(XElement.Parse(snapshot));
 
     private async Task<Cib?> TryQuery() =>
         await _tools.Try("cibadmin", "--query") is { ExitCode: 0, Output: { Length: > 0 } text } ? Parse(text) : null;

@@ -112,6 +112,9 @@ public static class CibImport
         return values.Count == 0 ? default : [AttributeSet.Of("defaults-of-old", values)];
     }
 
+    /// <summary>Returns true if Pacemaker sets the cluster option itself.</summary>
+    public static bool IsSetByPacemaker(string option) => s_information.Contains(option, StringComparer.Ordinal);
+
     /// <summary>Converts the cluster options, translating legacy names.</summary>
     internal static ValueList<AttributeSet> PropertiesOf(Configuration imported, ImportNotes notes)
     {
@@ -120,7 +123,7 @@ public static class CibImport
         {
             Values = set.Values
                 .Where(pair => set.Id == OptionSets.Bootstrap || first.FindFirst(pair.Name) is null)
-                .Where(pair => !s_information.Contains(pair.Name, StringComparer.Ordinal))
+                .Where(pair => !IsSetByPacemaker(pair.Name))
                 .Select(pair => pair with { Name = OptionNames.ToPacemaker3(pair.Name) })
                 .ToValueList(),
         });
