@@ -372,8 +372,8 @@ internal sealed class PostgresPrograms(
 
     // Uses a separate application_name. Under the node's name, the primary would count a running backup as a
     // synchronous standby.
-    private string Source(string address) => ServerConfiguration.ConnectionInfo(
-        settings, CopyName, address, ServerConfiguration.AddedParameters(dataDirectory.Settings), passwordFile: null);
+    private string Source(string address) =>
+        ServerConfiguration.CopyConnection(dataDirectory.Settings, settings, CopyName, address);
 
     private async Task<Dictionary<string, string>> ClientEnvironment(string address, CancellationToken cancel)
     {

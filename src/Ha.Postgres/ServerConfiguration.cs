@@ -21,6 +21,10 @@ public static class ServerConfiguration
         new("keepalives_count", "3"), new("tcp_user_timeout", "3000"),
     ]);
 
+    // A standby reconnects by itself. A copy or a rewind would have to start again, and is tried only a few times.
+    private static readonly ValueMap<string> s_copyParameters = ValueMap<string>.Of(
+        [new("connect_timeout", "15"), new("keepalives_interval", "5"), new("tcp_user_timeout", "15000")]);
+
     /// <summary>Returns the contents of <c>postgresql.auto.conf</c>, which the server reads last, with the given
     /// settings replaced.</summary>
     /// <param name="before">The current contents of the file.</param>
@@ -73,14 +77,25 @@ public static class ServerConfiguration
         AddedParameters(before) is { IsEmpty: false } added
             ? [("primary_conninfo", ""), (SavedParameters, ConnInfo.Text(added))] : [];
 
-    /// <summary>Returns the connection string for a standby, pg_basebackup or pg_rewind. It omits the password, because
-    /// command lines are world-readable and settings appear in the server log.</summary>
+    /// <summary>Returns the connection string for pg_basebackup and pg_rewind.</summary>
+    /// <param name="current">The contents of <c>postgresql.auto.conf</c>.</param>
+    /// <param name="name">The <c>application_name</c> to use.</param>
+    /// <param name="address">The host to copy from.</param>
+    public static string CopyConnection(string current, PostgresSettings settings, string name, string address)
+    {
+        var added = AddedParameters(current);
+        var all = ValueMap<string>.Of(added.Concat(s_copyParameters.Where(word => !added.ContainsKey(word.Key))));
+        return ConnectionInfo(settings, name, address, all, passwordFile: null);
+    }
+
+    /// <summary>Returns a connection string. It omits the password, because command lines are world-readable and
+    /// settings appear in the server log.</summary>
     /// <param name="self">The <c>application_name</c> to use.</param>
     /// <param name="address">The host to connect to.</param>
     /// <param name="added">The parameters that the administrator added.</param>
     /// <param name="passwordFile">The libpq password file; null if the password is passed another way or is not
     /// needed.</param>
-    public static string ConnectionInfo(
+    private static string ConnectionInfo(
         PostgresSettings settings, string self, string address, ValueMap<string> added, string? passwordFile)
     {
         var own = ValueMap<string>.Of(

@@ -174,6 +174,19 @@ public sealed class DecisionTests
     }
 
     [Theory]
+    [InlineData("", "connect_timeout=15")]
+    [InlineData("primary_conninfo = 'connect_timeout=2 tcp_user_timeout=3000'\n", "connect_timeout=15")]
+    [InlineData("primary_conninfo = 'connect_timeout=9'\n", "connect_timeout=9")]
+    public void A_copy_outlasts_a_pause_that_a_standby_would_reconnect_after(string current, string timeout)
+    {
+        var (settings, _) = PostgresSettings.Read(ValueMap<string>.Of([new("pgdata", "/d")]));
+        var words = ServerConfiguration.CopyConnection(current, settings!, "copy", "n1").Split(' ');
+        Assert.Equal(
+            [timeout, "keepalives_count=3", "keepalives_idle=1", "keepalives_interval=5", "tcp_user_timeout=15000"],
+            words.Where(word => word.Contains("timeout", StringComparison.Ordinal) || word.StartsWith("keep", StringComparison.Ordinal)).Order());
+    }
+
+    [Theory]
     [InlineData("pgdata=/d", "")]
     [InlineData("", "parameter pgdata is missing")]
     [InlineData("pgdata=d", "parameter pgdata is 'd'")]
