@@ -23,7 +23,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: actions/setup-dotnet@67a3573c9a986a3f9c594539f4ab511d57bb3ce9 # v4.3.1
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -8,7 +8,7 @@ License: Apache-2.0
 Requires: libc.so.6(GLIBC_%{glibc})(64bit), libstdc++.so.6(GLIBCXX_3.4.22)(64bit), libgcc_s.so.1()(64bit)
 Requires: (libssl.so.3()(64bit) or libssl.so.1.1()(64bit))
 Requires: /usr/bin/setpriv, /usr/bin/setsid
-Requires(pre): /usr/bin/install
+Requires(pre): /usr/bin/grep, /usr/bin/install
 Requires(post): /usr/bin/find, /usr/bin/getent, /usr/bin/mktemp, /usr/sbin/groupadd
 Requires(preun): /usr/bin/grep
 Suggests: resource-agents, nftables, corosync, python3

@@ -99,7 +99,7 @@ internal sealed partial class DatabaseInstance
         var (applying, began) = (Adapter.ApplyBacklog(limit, overtaken.Token), Now);
         while (!applying.IsCompleted && !(Now - began > s_backlogPatience && ReadinessRules.IsLastPrimaryReady(View())))
         {
-            await Task.WhenAny(applying, Task.Delay(s_interval, _server.Time, CancellationToken.None));
+            await applying.EndsWithin(s_interval, _server.Time);
         }
 
         if (applying.IsCompleted)
@@ -185,7 +185,7 @@ internal sealed partial class DatabaseInstance
     // Publishes how far long work has got, until it ends.
     private async Task<T> WithProgress<T>(Task<T> work, Func<string> describe)
     {
-        while (await Task.WhenAny(work, Task.Delay(s_progressInterval, _server.Time)) != work)
+        while (!await work.EndsWithin(s_progressInterval, _server.Time))
         {
             await WithDeadline(cancel => _facts.Publish(DatabaseNames.Progress, describe(), cancel));
         }

@@ -318,8 +318,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     // A restart or a re-clone may be waiting for a shutdown with a longer time limit than that of the stop.
     private async Task<bool> KillUnlessRepairEnds(Task interrupting, TimeSpan limit)
     {
-        if (!_isRepairing
-            || await Task.WhenAny(interrupting, Task.Delay(MonitorRules.GraceOf(limit), _server.Time)) == interrupting)
+        if (!_isRepairing || await interrupting.EndsWithin(MonitorRules.GraceOf(limit), _server.Time))
         {
             return false;
         }

@@ -41,8 +41,7 @@ internal sealed class SwitchoverSteps(IDatabaseAdapter adapter)
     public async Task BeforeDemotion()
     {
         var preparing = _preparation?.Result ?? Prepare();
-        while (await Task.WhenAny(preparing, Task.Delay(s_pollInterval, _server.Time)) != preparing
-            && _facts.Cluster.IsActive)
+        while (!await preparing.EndsWithin(s_pollInterval, _server.Time) && _facts.Cluster.IsActive)
         {
             _server.RestartTimeout?.Invoke();
         }

@@ -110,7 +110,7 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var receiving = Receive(record.Primary, fresh, abort.Token);
-        while (await Task.WhenAny(receiving, Task.Delay(s_pollInterval, server.Time, default)) != receiving)
+        while (!await receiving.EndsWithin(s_pollInterval, server.Time))
         {
             if (server.Facts.Record?.PromotionId != record.PromotionId
                 || server.Facts.PrimaryAt(record.Primary) is null)

@@ -399,8 +399,7 @@ internal sealed class MariadbServer : DatabaseServer
     public static bool IsExpected(Exception e) => e is MySqlException or IOException or TimeoutException
         or InvalidOperationException or System.Net.Sockets.SocketException or UnauthorizedAccessException;
 
-    private async Task<bool> IsSlow(Task task) =>
-        await Task.WhenAny(task, Task.Delay(s_slowStopDelay, Time)) != task;
+    private async Task<bool> IsSlow(Task task) => !await task.EndsWithin(s_slowStopDelay, Time);
 
     private async Task<T?> WithSession<T>(Func<MariadbSession, Task<T>> act, CancellationToken cancel)
         where T : class

@@ -57,7 +57,7 @@ internal sealed class PostgresPrimaryLoop(PostgresServer server)
             ProcessActivity.MebibytesWritten(ProcessActivity.ChildrenOf(server.Process.Id, "checkpointer"));
         while (!writing.IsCompleted && !deadline.HasPassed(Written))
         {
-            await Task.WhenAny(writing, Task.Delay(s_reloadDelay, server.Time));
+            await writing.EndsWithin(s_reloadDelay, server.Time);
         }
     }
 

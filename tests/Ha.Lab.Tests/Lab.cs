@@ -87,7 +87,7 @@ internal sealed class Lab : IDisposable
         {
             using var answer = client.Send(new HttpRequestMessage(HttpMethod.Get, "http://ha/v1/status"));
             return answer.IsSuccessStatusCode
-                ? JsonDocument.Parse(answer.Content.ReadAsStream()).RootElement : null;
+                ? JsonSerializer.Deserialize<JsonElement>(answer.Content.ReadAsStream()) : null;
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException or IOException
             or ObjectDisposedException)
@@ -132,7 +132,7 @@ internal sealed class Lab : IDisposable
 
     /// <summary>What happened, as a host tells it: all but how its own history does.</summary>
     public string Events(int host) => Ha(host, "events", "--json") is (0, var output)
-        ? string.Join('\n', JsonDocument.Parse(output).RootElement.GetProperty("events").EnumerateArray()
+        ? string.Join('\n', JsonElement.Parse(output).GetProperty("events").EnumerateArray()
             .Where(item => item.GetProperty("kind").GetString() != "history")
             .Select(item => $"{item.GetProperty("number")} {item.GetProperty("text")}"))
         : "";

@@ -13,7 +13,7 @@ internal sealed partial class Observer(Process process) : IDisposable
     public IReadOnlyDictionary<string, int> Twice()
     {
         Assert.Equal(0, Kill(process.Id, SigInt));
-        var seen = JsonDocument.Parse(process.StandardOutput.ReadToEnd()).RootElement;
+        var seen = JsonElement.Parse(process.StandardOutput.ReadToEnd());
         Assert.True(seen.GetProperty("sweeps").GetInt32() > 0);
         return seen.GetProperty("twice").EnumerateObject().ToDictionary(what => what.Name, what => what.Value.GetInt32());
     }

@@ -135,7 +135,7 @@ public sealed class DoorTests : IAsyncLifetime
         var token = await Token("ana", role);
         using var client = Client(server);
         Assert.Equal(HttpStatusCode.NoContent, (await client.PostAsync("/session", new StringContent(token.ToUpperInvariant()))).StatusCode);
-        var access = JsonDocument.Parse(await client.GetStringAsync("/v1/access")).RootElement;
+        var access = JsonElement.Parse(await client.GetStringAsync("/v1/access"));
         Assert.Equal(("token ana", role), (access.GetProperty("name").GetString(), access.GetProperty("role").GetString()));
         Assert.Equal(200, await Act(client, "node", "drain", "beta", "--dry-run"));
         Assert.Equal(drain, await Act(client, "node", "drain", "beta"));

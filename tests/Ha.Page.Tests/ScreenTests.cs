@@ -229,7 +229,7 @@ public sealed class ScreenTests(Browser browser)
     private static async Task<string?> PlaceOf(PaperCluster cluster, string resource)
     {
         var (_, text, _) = await cluster.Run("status", resource, "--json");
-        return System.Text.Json.JsonDocument.Parse(text).RootElement.GetProperty("resources")[0].GetProperty("on")
+        return System.Text.Json.JsonElement.Parse(text).GetProperty("resources")[0].GetProperty("on")
             .EnumerateArray().Select(node => node.GetString()).FirstOrDefault();
     }
 

@@ -49,7 +49,7 @@ def run_tests(stage: Stage, job: Job, repeat_commands: list[str], skips: Skips) 
 def _command(job: Job, trx: Path) -> list[str]:
     """Names the assembly and not the project, which saves a run of MSBuild for each job."""
     project = job.suite.project
-    command = ["dotnet", "test", f"tests/{project}/bin/Debug/net10.0/{project}.dll", "--nologo"]
+    command = ["dotnet", "test", f"tests/{project}/bin/Debug/net11.0/{project}.dll", "--nologo"]
     command += ["--logger", f"trx;LogFileName={trx}", "--results-directory", str(trx.parent)]
     if job.filter:
         command += ["--filter", job.filter]

@@ -63,7 +63,7 @@ public sealed class ValueCollectionConverters : JsonConverterFactory
 
     // A nested call of JsonSerializer would scan the value once more for each level.
     private static JsonConverter<T> ConverterOf<T>(JsonSerializerOptions options) =>
-        (JsonConverter<T>)options.GetTypeInfo(typeof(T)).Converter;
+        (JsonConverter<T>)options.GetTypeInfo<T>().Converter;
 
     private sealed class ListConverter<T> : JsonConverter<ValueList<T>>
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Ha.Actors.Replication;
+using Ha.Databases;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -48,7 +49,7 @@ internal sealed class DispatchTerm
     {
         (_ports, _view, _predecessor) = (ports, view, predecessor);
         _handedOver = predecessor is null
-            ? Task.CompletedTask : Task.WhenAny(_finalCursor.Task, Task.Delay(HandoverTimeout * 2, ports.Time));
+            ? Task.CompletedTask : _finalCursor.Task.EndsWithin(HandoverTimeout * 2, ports.Time);
         ReconcileWorkers(view.Cib.Configuration, from);
     }
 

@@ -87,8 +87,8 @@ internal static class AdminRelay
             return error is null || HostRequests.IsUnavailable(error) ? null : call.Fail(error);
         }
 
-        await call.Out.WriteAsync(output);
-        await call.Error.WriteAsync(errors);
+        call.Out.Write(output);
+        call.Error.Write(errors);
         return int.TryParse(code, CultureInfo.InvariantCulture, out var number) ? number : ExitCode.Failed;
     }
 }

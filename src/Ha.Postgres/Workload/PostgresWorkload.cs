@@ -79,7 +79,6 @@ public static class PostgresWorkload
         Timeout = Math.Max(1, (int)Math.Ceiling(plan.AttemptTimeout.TotalSeconds)),
         CommandTimeout = 0,
         CancellationTimeout = -1,
-        Multiplexing = false,
         GssEncryptionMode = GssEncryptionMode.Disable,
         ApplicationName = "ha test failover",
     };

@@ -64,7 +64,7 @@ public sealed class RunningServerTests
         var stopping = farm.Done("n1", "stop");
 
         // Half of its time is over, and it still writes.
-        await Task.WhenAny(stopping, Task.Delay(farm.Timeout / 2, TimeProvider.System));
+        await stopping.EndsWithin(farm.Timeout / 2, TimeProvider.System);
         Assert.False(stopping.IsCompleted, farm.Log);
         await ServerFarm.As("/bin/kill", "-CONT", $"{checkpointer}");
         await stopping;

@@ -42,7 +42,7 @@ public sealed class FenceCommandTests : IDisposable
         Assert.All(expected.Split('|'), part => Assert.Contains(part, output, StringComparison.Ordinal));
         var (again, json, _) = await CommandLine.Run(null, "fence", "targets", "--file", FileOf(text), "--json");
         Assert.Equal(code, again);
-        var reply = JsonDocument.Parse(json).RootElement;
+        var reply = JsonElement.Parse(json);
         Assert.Equal("ha/fencetargets/1", reply.GetProperty("schema").GetString());
         Assert.Equal(code == 0, reply.GetProperty("covered").GetBoolean());
     }

@@ -217,7 +217,7 @@ public sealed class RedisExistingDataTests
         while (!script.IsCompleted)
         {
             Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
-            await Task.WhenAny(script, Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System));
+            await script.EndsWithin(TimeSpan.FromMilliseconds(200), TimeProvider.System);
         }
 
         await script;

@@ -82,7 +82,7 @@ internal sealed record ConfigurationReview(Invocation Call, bool IsDryRun, bool 
         if (isShown || mustAsk)
         {
             var output = mustAsk ? Call.Error : Call.Out;
-            await output.WriteAsync(PlainText.Lines(Text(change.Plan)));
+            output.Write(PlainText.Lines(Text(change.Plan)));
         }
 
         warnings.ForEach(warning => Call.Error.WriteLine(PlainText.Lines($"Warning: {warning}")));

@@ -56,8 +56,8 @@ internal sealed class DetachedRun : IDisposable
         for (; !cancel.IsCancellationRequested; await Task.Delay(s_interval, TimeProvider.System, default))
         {
             var hasExited = _process.HasExited;
-            await call.Error.WriteAsync(await _error.ReadToEndAsync(CancellationToken.None));
-            await call.Out.WriteAsync(await _output.ReadToEndAsync(CancellationToken.None));
+            call.Error.Write(await _error.ReadToEndAsync(CancellationToken.None));
+            call.Out.Write(await _output.ReadToEndAsync(CancellationToken.None));
             if (hasExited)
             {
                 DeleteOutput();
