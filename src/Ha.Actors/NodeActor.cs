@@ -70,6 +70,9 @@ public sealed record NodePorts(
     /// <summary>Returns true if probes use the compact log entries.</summary>
     public Func<Cib, bool> MayBatchProbes { get; init; } = static _ => false;
 
+    /// <summary>The number of processor cores that the daemon may use.</summary>
+    public int Cores { get; init; } = 8;
+
     /// <summary>What the node publishes in addition to its grace time and the state of sbd.</summary>
     public IReadOnlyList<ReportSource> Reports { get; init; } = [];
 

@@ -7,17 +7,22 @@ namespace Ha.Actors.Execution;
 /// <summary>The part of the executor that limits the number of probes that run at once.</summary>
 public sealed partial class ExecutorActor
 {
+    private const int ProbesPerCore = 4;
+
     /// <summary>The resources whose next operation is a probe that waits for others to end, in order.</summary>
     private readonly List<string> _waitingProbes = [];
 
     private int RunningProbes => _running.Values.Count(one => one.Entry.IsProbe);
 
+    // A probe's timeout runs while it waits for the processor, and a probe that times out causes a stop.
+    private int ProbeLimit => Math.Min(ProbesPerCore * _ports.Cores, LimitStage.MaxProbesPerNode);
+
     // The stops of a node without quorum must not wait for the probes of other resources.
-    private bool MayRunProbe => _localCib is not null || RunningProbes < LimitStage.MaxProbesPerNode;
+    private bool MayRunProbe => _localCib is not null || RunningProbes < ProbeLimit;
 
     // What runs on this node comes first, because it counts as down until it has been probed.
     private List<OperationIntent> InProbeOrder(List<OperationIntent> operations) =>
-        operations.Count <= LimitStage.MaxProbesPerNode ? operations
+        operations.Count <= ProbeLimit ? operations
             : [.. operations.OrderBy(one => _ports.Started.Find(one.ResourceId) is null)];
 
     private bool TryPostponeProbe(OperationIntent intent)

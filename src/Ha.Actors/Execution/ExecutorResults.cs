@@ -8,14 +8,14 @@ namespace Ha.Actors.Execution;
 /// <summary>The part of the executor that decides whether and when a result is proposed for the log.</summary>
 public sealed partial class ExecutorActor
 {
-    // How long a probe's result waits for each other running probe, so that they share a log entry.
+    // How long a probe's result waits for each other unfinished probe, so that they share a log entry.
     private static readonly TimeSpan s_waitPerProbe = TimeSpan.FromMilliseconds(50);
 
     private void SubmitResult(OperationIntent intent, CibChange.RecordResult change)
     {
         const string timer = "results";
         _results.Submit(intent, change);
-        var awaited = RunningProbes;
+        var awaited = RunningProbes + _waitingProbes.Count;
         if (awaited == 0)
         {
             Timers.Cancel(timer);

@@ -309,6 +309,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
                 Secrets = OpenSecrets(),
             },
             MayBatchProbes = FeatureLevels.MayBatchProbes,
+            Cores = Environment.ProcessorCount,
             InheritsResources = started.MayRunAny,
             Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),

@@ -15,14 +15,14 @@ public sealed class ExecutorProbeTests : PatientTestKit, IResourceAgents
     private readonly Channel<AgentRequest> _begun = Channel.CreateUnbounded<AgentRequest>();
     private readonly TaskCompletionSource<AgentResult> _probeResult = new();
 
-    [Fact]
-    public async Task Probes_run_32_at_once_delay_no_start_or_recovery_and_share_log_entries()
+    [Theory, InlineData(1, 4), InlineData(2, 8), InlineData(64, 32)]
+    public async Task Probes_are_limited_delay_no_start_or_recovery_and_share_log_entries(int cores, int limit)
     {
         var replica = CreateTestProbe();
         var config = new ReplicaConfig("n1", "x", "cluster", TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10), 0);
         var ports = new NodePorts(config, new NoLink(), new EmptyStore(), this, new NoAgents())
         {
-            Watcher = TestActor, Random = new Random(1), Fail = _ => { }, MayBatchProbes = _ => true,
+            Watcher = TestActor, Random = new Random(1), Fail = _ => { }, MayBatchProbes = _ => true, Cores = cores,
         };
         var executor = Sys.ActorOf(Props.Create(() => new ExecutorActor(replica.Ref, ports)));
         replica.ExpectMsg<ReplicaMessage.Subscribe>();
@@ -36,7 +36,7 @@ public sealed class ExecutorProbeTests : PatientTestKit, IResourceAgents
         Assert.Equal(101, report.RunningOperations.Count);
         var started = Assert.IsType<CibChange.RecordResult>(replica.ExpectMsg<ReplicaMessage.Propose>().Change);
         Assert.Equal("vip", started.ResourceId);
-        for (var count = 0; count < 32; count++)
+        for (var count = 0; count < limit; count++)
         {
             await _begun.Reader.ReadAsync();
         }
