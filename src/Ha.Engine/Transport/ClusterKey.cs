@@ -24,6 +24,9 @@ public sealed class ClusterKey : IDisposable
     // The certificate extension with the signature. An OID below 2.25 is a random UUID, and needs no registration.
     private const string SignatureOid = "2.25.34527574643683218305602420849976824727";
 
+    private static readonly byte[] s_curveOrder =
+        Convert.FromHexString("FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551");
+
     private static readonly DateTimeOffset s_from = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset s_until = new(9999, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -217,18 +220,9 @@ public sealed class ClusterKey : IDisposable
 
     private static ECDsa? Import(byte[] secret)
     {
-        if (secret.Length != Bytes)
-        {
-            return null;
-        }
-
-        try
-        {
-            return ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = secret });
-        }
-        catch (CryptographicException)
-        {
-            return null;
-        }
+        // A private key is above zero and below the order of the curve. .NET does not check that.
+        var isValid = secret.Length == Bytes && secret.ContainsAnyExcept((byte)0)
+            && secret.SequenceCompareTo(s_curveOrder) < 0;
+        return isValid ? ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = secret }) : null;
     }
 }

@@ -26,6 +26,20 @@ public sealed class ClusterKeyTests
         Assert.Contains(reason, error);
     }
 
+    [Theory]
+    [InlineData("0000000000000000000000000000000000000000000000000000000000000001", true)]
+    [InlineData("FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632550", true)]
+    [InlineData("FFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551", false)]
+    public void A_private_key_is_below_the_order_of_the_curve(string secret, bool isValid) =>
+        Assert.Equal(isValid, ClusterKey.PublicKeyOf(Convert.FromHexString(secret)) is not null);
+
+    [Theory, InlineData(0), InlineData(1), InlineData(255)]
+    public void A_public_key_that_is_not_on_the_curve_has_signed_nothing(byte filler)
+    {
+        var bytes = Enumerable.Repeat(filler, 64).ToArray();
+        Assert.False(NodeKey.HasSigned(System.Buffers.Text.Base64Url.EncodeToString(bytes), "data"u8, bytes));
+    }
+
     [Fact]
     public void While_a_key_is_changed_both_are_taken()
     {
