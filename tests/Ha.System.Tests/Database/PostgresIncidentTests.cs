@@ -185,7 +185,7 @@ public sealed class PostgresIncidentTests
         await farm.Done("n1", "promote");
         await farm.Healthy("n1", "n2");
         Assert.Matches(
-            "(?s)CREATE_REPLICATION_SLOT copy_ha_n2 TEMPORARY PHYSICAL .?RESERVE_WAL.*BASE_BACKUP",
+            "(?s)CREATE_REPLICATION_SLOT \"copy_ha_n2\" TEMPORARY PHYSICAL .?RESERVE_WAL.*BASE_BACKUP",
             await File.ReadAllTextAsync($"{farm.DataOf("n1")}/ha-start.log"));
 
         var settings = PostgresSettings.Read(ValueMap<string>.Of(
