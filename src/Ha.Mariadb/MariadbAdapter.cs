@@ -38,11 +38,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
     public MariadbAdapter(MariadbServer server)
     {
-        (_server, _follower, _primaryLoop) = (server, new MariadbFollower(server), new MariadbPrimaryLoop(server));
+        (_server, _relayLog) = (server, new RelayLogRecovery(server));
+        (_follower, _primaryLoop) = (new MariadbFollower(server, _relayLog), new MariadbPrimaryLoop(server));
         (_promotion, _demotion) = (new MariadbPromotion(server), new MariadbDemotion(server));
         (_drifts, _events, _cloning) =
             (new MariadbDrifts(server), new ScheduledEvents(server), new MariadbCloning(server));
-        (_databases, _relayLog) = (new DatabaseList(server), new RelayLogRecovery(server));
+        _databases = new DatabaseList(server);
         (_filter, _accounts, _tables) = (new FilterMark(server), new AgentAccounts(server), new TableDigests(server));
         _awaitsSpace = new(server.Time, s_spaceInterval, false, MariadbServer.IsExpected);
     }

@@ -5,7 +5,7 @@ namespace Ha.Mariadb;
 
 /// <summary>Makes the local server a replica of the current primary, keeps it replicating, and publishes whether it
 /// acknowledges commits.</summary>
-internal sealed class MariadbFollower(MariadbServer server)
+internal sealed class MariadbFollower(MariadbServer server, RelayLogRecovery relayLog)
 {
     // The server process is found by its working directory. On a busy host, a new process can take seconds to change
     // into the data directory.
@@ -248,7 +248,8 @@ internal sealed class MariadbFollower(MariadbServer server)
         }
 
         // Repointing discards transactions that were received but cannot be applied. The primary still has them.
-        var isComplete = server.IsComplete && (marker.Run == MariadbMarker.Clean || status.Source is { Applying: "Yes" });
+        var isComplete = server.IsComplete && (marker.Run == MariadbMarker.Clean
+            || status.Source is { Applying: "Yes" } || relayLog.HasAppliedAll(status));
         var mayAcknowledge = isBeginning && IsEligible && SyncStandbyMachine.MayAcknowledge(
             record, self, isComplete, _notAckingSerial);
         _notAckingSerial = mayAcknowledge ? null : record.Serial;

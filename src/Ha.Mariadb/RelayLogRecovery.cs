@@ -22,6 +22,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
     private readonly SyncedRelayLog _synced = new(server);
     private int _process;
     private Task<Found>? _search;
+    private string _completedRun = "";
 
     // The number of the last transaction of domain 0 that begins in the earlier run's relay log; null if unknown.
     private ulong? _highest;
@@ -35,6 +36,10 @@ internal sealed class RelayLogRecovery(MariadbServer server)
 
     /// <summary>True until the relay log is applied. The server's position is not final meanwhile.</summary>
     public bool IsActive => _process == server.Process.Id && (_search is not null || _threads is not null);
+
+    /// <summary>True if this has applied every acknowledged transaction, and nothing has arrived since.</summary>
+    public bool HasAppliedAll(MariadbStatus status) =>
+        status is { Sets: null, Source.Received: "" } && _completedRun == server.RunId;
 
     /// <summary>Returns the offset of the first transaction in a relay log file that directly follows the applied
     /// position, or null if there is none or the file is encrypted.</summary>
@@ -156,6 +161,7 @@ internal sealed class RelayLogRecovery(MariadbServer server)
         if (IsWanted && applied + (hasReadAll ? 1UL : 0UL) >= _highest && await _synced.HasSurvived())
         {
             server.DataDirectory.Write(server.DataDirectory.Marker! with { Run = server.RunId });
+            _completedRun = server.RunId;
             server.Log("the replica has every transaction that it acknowledged before it restarted, because sync_relay_log is 1");
         }
     }

@@ -89,7 +89,29 @@ public sealed class MariadbRestoreTests
         await farm.Done("n2", "start");
         await farm.Until("the verdict", async () => isPromoted ? farm.Cluster.Attribute("n2", "master-db") == "500"
             : (await farm.Messages("n2")).Contains("ha db accept-loss", StringComparison.Ordinal));
-        Assert.Equal(isPromoted, (await farm.Order("n2", "promote")).Code == 0);
+        var (code, reason, _) = await farm.Order("n2", "promote");
+        Assert.True(isPromoted == (code == 0), $"promote: {code} {reason}\n{farm.Log}");
+        await farm.Rows("n2", "1,2");
+    }
+
+    [Theory, Requires(Need.Mariadb), InlineData(true), InlineData(false)]
+    public async Task A_recovered_replica_can_still_take_over_after_it_has_tried_to_reach_the_primary(bool hasBacklog)
+    {
+        using var farm = await Start(option: "sync_relay_log=1");
+        await farm.Until("the mark", () => Task.FromResult(File.Exists($"{farm.DataOf("n2")}/ha-synced")));
+        using var backup = hasBacklog ? await farm.Hold("n2") : null;
+        await farm.Ask("n1", "insert into d.t values (1); insert into d.t values (2)");
+        await farm.Rows("n2", hasBacklog ? "" : "1,2");
+        farm.Signal("n2", "KILL");
+        farm.Signal("n1", "KILL");
+        await Task.WhenAll(farm.Done("n1", "stop"), farm.Done("n2", "stop"));
+        await farm.Done("n2", "start");
+        await farm.Until("the attempt", () => Task.FromResult(
+            farm.Log.Split("has every transaction") is [_, var later]
+            && later.Contains("replicating from n1", StringComparison.Ordinal)));
+
+        farm.Cluster.Leave("n1");
+        await farm.Done("n2", "promote");
         await farm.Rows("n2", "1,2");
     }
 
