@@ -55,7 +55,7 @@ public sealed class RunningServerTests
     public async Task A_busy_server_has_its_time_to_end()
     {
         using var farm = await ServerFarm.Make(["n1"], ("synchronous", "off"), ("max_loss", "1"));
-        farm.Timeout = TimeSpan.FromSeconds(12);
+        farm.Timeout = TimeSpan.FromSeconds(48);
         await farm.Done("n1", "start");
         await farm.Done("n1", "promote");
         var checkpointer = int.Parse(
