@@ -3,6 +3,7 @@
 import io
 import sys
 from contextlib import redirect_stdout
+from dataclasses import replace
 from pathlib import Path
 
 from runner_tests.support import DirectoryTestCase
@@ -70,9 +71,21 @@ class BenchmarkTests(DirectoryTestCase):
         self.assertEqual(events, measured)
         self.assertEqual(events, {(section, event) for section, event, figure in baseline.ROWS if figure == "outage_s"})
 
+    def test_only_a_series_that_is_compared_with_a_baseline_gets_more_runs(self) -> None:
+        for series, settings, runs in (
+            (plan.Series("redis", "ha", ()), SETTINGS, 5),
+            (plan.Series("redis", "baseline", ()), SETTINGS, 5),
+            (plan.Series("redis", "ha", ()), replace(SETTINGS, runs=7), 7),
+            (plan.Series("redis", "ha", ()), replace(SETTINGS, baseline=""), 3),
+            (plan.Series("service", "ha", (), 2200), SETTINGS, 3),
+            (plan.Series("redis", "sentinel", ()), SETTINGS, 3),
+        ):
+            self.assertEqual(runs, FailingTrial(series, settings, "bm").runs, series.setup)
+        self.assertIn("the median of 3 runs (5 for HaCluster's defaults)", page.render(Results("", SETTINGS)))
+
     def test_a_failure_ends_only_its_own_event(self) -> None:
         with redirect_stdout(io.StringIO()):
-            cells = repeat(FailingTrial(plan.Series("redis", "ha", ("off", "hung")), SETTINGS, "bm"), RuntimeError)
+            cells = repeat(FailingTrial(plan.Series("redis", "sentinel", ("off", "hung")), SETTINGS, "bm"), RuntimeError)
         self.assertEqual([(1, "no primary"), (3, "")], [(len(cell.runs), cell.error) for cell in cells.values()])
 
     def test_the_page_shows_every_planned_cell_except_the_baseline(self) -> None:

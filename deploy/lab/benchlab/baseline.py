@@ -3,10 +3,13 @@
 from statistics import median
 
 from benchlab.plan import EVENTS, FAILURES, HOST_FAILURES, ROUTER_EVENTS
-from benchlab.results import Cell, Results
+from benchlab.results import Cell, Results, Settings
 from benchlab.summary import describe, is_complete, ratio
 
 WORSE, UNKNOWN = "WORSE", "no verdict"
+# With 3 runs and normally distributed times, about half of all comparisons of a build with itself would have a row
+# that is worse. With 5, about one in thirty would.
+FEWEST_RUNS = 5
 ROWS = (
     *(("service", event, "outage_s") for event in EVENTS),
     *(("service", event, "after_fencing_s") for event in HOST_FAILURES),
@@ -15,6 +18,10 @@ ROWS = (
     *(("vrrp", event, "outage_s") for event in ROUTER_EVENTS),
     *(("large", "scale", figure) for figure in ("form_s", "form_cpu_s", "start_s", "start_cpu_s", "after_fencing_s")),
 )
+
+
+def compared_runs(settings: Settings) -> int:
+    return max(settings.runs, FEWEST_RUNS) if settings.baseline else settings.runs
 
 
 def verdict(current: Cell, baseline: Cell, figure: str) -> str:

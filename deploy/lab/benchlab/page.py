@@ -7,9 +7,10 @@ from string import Template
 
 from randomlab.layouts import LAYOUTS
 
+from benchlab.baseline import compared_runs
 from benchlab.large import STEP_LIMIT_SECONDS
 from benchlab.plan import RANDOM_LAYOUTS, RANDOM_SEED, UNDER_PACEMAKER
-from benchlab.results import Cell, Results
+from benchlab.results import Cell, Results, Settings
 from benchlab.summary import describe, ratio
 
 # A label, our setup and the peer's setup, without the section.
@@ -55,6 +56,7 @@ def render(results: Results) -> str:
         version=results.settings.versions["ha"],
         peers=_versions(results, PEERS),
         servers=_versions(results, SERVERS),
+        runs=_runs(results.settings),
         overlap=_overlap(results),
         host_failure=_comparison(results, "service", HOST_EVENTS, SERVICE),
         after_fencing=_comparison(results, "service", HOST_EVENTS, SERVICE[1:], "after_fencing_s"),
@@ -73,6 +75,11 @@ def render(results: Results) -> str:
 
 def _versions(results: Results, names: dict[str, str]) -> str:
     return ", ".join(f"{name} {results.settings.versions.get(key, '(not installed)')}" for key, name in names.items())
+
+
+def _runs(settings: Settings) -> str:
+    compared = compared_runs(settings)
+    return f"{settings.runs} runs" + (f" ({compared} for HaCluster's defaults)" if compared != settings.runs else "")
 
 
 def _overlap(results: Results) -> str:

@@ -32,6 +32,11 @@ class Series:
         return self.product in ("ha", "baseline")
 
     @property
+    def is_compared(self) -> bool:
+        """Whether a run with a baseline has this series for both builds."""
+        return self.is_ours and self.section in BASELINE_SECTIONS and not self.timeout_ms
+
+    @property
     def setup(self) -> str:
         return f"{self.section}/{self.product}" + (f"-{self.timeout_ms}" if self.timeout_ms else "")
 
@@ -82,7 +87,7 @@ def select(names: list[str], has_baseline: bool) -> list[Series]:
     planned = []
     for series in SERIES:
         planned.append(series)
-        if has_baseline and series.section in BASELINE_SECTIONS and series.product == "ha" and not series.timeout_ms:
+        if has_baseline and series.is_compared:
             planned.append(replace(series, product="baseline"))
     for name in names:
         if not any(name in (series.section, series.setup) for series in planned):

@@ -3,7 +3,7 @@
 import subprocess
 from abc import ABC, abstractmethod
 
-from benchlab import machine
+from benchlab import baseline, machine
 from benchlab.plan import Series
 from benchlab.results import Cell, Figures, Settings
 
@@ -14,7 +14,7 @@ class Trial(ABC):
     def __init__(self, series: Series, settings: Settings, prefix: str) -> None:
         self.series, self.settings, self.prefix = series, settings, prefix
         self.program = settings.baseline if series.product == "baseline" else settings.program
-        self.runs = settings.runs
+        self.runs = baseline.compared_runs(settings) if series.is_compared else settings.runs
 
     @abstractmethod
     def measure(self, event: str, phase: float) -> Figures:
