@@ -26,13 +26,18 @@ def outages(*values: float, error: str = "") -> Cell:
 
 
 class FailingTrial(Trial):
+    has_failed = False
+
     def measure(self, event: str, phase: float) -> Figures:
         if event == "off" and phase == 0.5:
+            self.has_failed = True
             raise RuntimeError("no primary")
         return {"outage_s": phase}
 
     def close(self) -> None:
-        pass
+        if self.has_failed:
+            self.has_failed = False
+            raise RuntimeError("the daemon exited with 1")
 
 
 class BenchmarkTests(DirectoryTestCase):

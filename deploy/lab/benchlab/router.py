@@ -1,5 +1,8 @@
 """Measures the outage of a standalone virtual router."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 from labs import LabError
 from moves import Moves
 from vrrplab import Bench
@@ -10,26 +13,36 @@ from benchlab.trial import Trial
 DEFAULT_INTERVAL_MS = 1000
 
 
+@contextmanager
+def _lab_errors() -> Iterator[None]:
+    """vrrplab reports a failure as an exit with a message. An exit with a number comes from a signal."""
+    try:
+        yield
+    except SystemExit as error:
+        if isinstance(error.code, str):
+            raise LabError(error.code) from error
+        raise
+
+
 class RouterTrial(Trial):
     bench: Bench | None = None
     moves: Moves | None = None
 
     def measure(self, event: str, phase: float) -> Figures:
-        try:
+        # Both products react to repeated kills: keepalived delays each further restart, and ha stops restarting.
+        if event == "daemon":
+            self.close()
+        with _lab_errors():
             moves = self.moves or self._start()
             moves.found.clear()
             moves.play(event, phase)
-        except SystemExit as error:
-            # vrrplab reports a failure as an exit with a message. An exit with a number comes from a signal.
-            if isinstance(error.code, str):
-                raise LabError(error.code) from error
-            raise
         return {"outage_s": moves.found[0]["gap"] / 1000}
 
     def close(self) -> None:
         try:
             if self.moves:
-                self.moves.down()
+                with _lab_errors():
+                    self.moves.down()
         finally:
             if self.bench:
                 self.bench.down()

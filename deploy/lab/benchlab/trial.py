@@ -2,6 +2,7 @@
 
 import subprocess
 from abc import ABC, abstractmethod
+from contextlib import suppress
 
 from benchlab import baseline, machine
 from benchlab.plan import Series
@@ -42,7 +43,9 @@ def repeat(trial: Trial, lab_error: type[Exception]) -> dict[str, Cell]:
             except (lab_error, OSError, ValueError, subprocess.SubprocessError) as error:
                 cell.error = str(error) or repr(error)
                 print(f"{trial.series.setup} {event} FAILED: {cell.error}", flush=True)
-                trial.close()
+                # A daemon that has failed does not stop cleanly either.
+                with suppress(lab_error):
+                    trial.close()
     finally:
         trial.close()
     return cells
