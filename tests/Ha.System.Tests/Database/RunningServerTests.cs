@@ -55,19 +55,27 @@ public sealed class RunningServerTests
     public async Task A_busy_server_has_its_time_to_end()
     {
         using var farm = await ServerFarm.Make(["n1"], ("synchronous", "off"), ("max_loss", "1"));
-        farm.Timeout = TimeSpan.FromSeconds(48);
         await farm.Done("n1", "start");
         await farm.Done("n1", "promote");
         var checkpointer = int.Parse(
             await farm.Ask("n1", "select pid from pg_stat_activity where backend_type = 'checkpointer'"), CultureInfo.InvariantCulture);
         await ServerFarm.As("/bin/kill", "-STOP", $"{checkpointer}");
+        farm.Timeout = TimeSpan.FromHours(1);
         var stopping = farm.Done("n1", "stop");
+        await farm.Until("the shutdown to begin", async () =>
+            (await File.ReadAllTextAsync($"{farm.DataOf("n1")}/postmaster.pid")).Contains("stopping", StringComparison.Ordinal));
 
-        // Half of its time is over, and it still writes.
-        await stopping.EndsWithin(farm.Timeout / 2, TimeProvider.System);
+        // Most of its time passes, and it still writes.
+        for (var minute = 0; minute < 45 && !stopping.IsCompleted; minute++)
+        {
+            farm.Clock.Skip(TimeSpan.FromMinutes(1));
+            var polls = farm.Clock.Timers;
+            await farm.Until("two polls", () => Task.FromResult(stopping.IsCompleted || farm.Clock.Timers >= polls + 2));
+        }
+
         Assert.False(stopping.IsCompleted, farm.Log);
         await ServerFarm.As("/bin/kill", "-CONT", $"{checkpointer}");
-        await stopping;
+        await stopping.WaitAsync(Eventually.Limit);
         Assert.DoesNotContain("killed", farm.Log, StringComparison.Ordinal);
         Assert.Contains("shut down", (await ServerFarm.As($"{ServerFarm.Programs}/pg_controldata", farm.DataOf("n1"))).Split('\n')[3], StringComparison.Ordinal);
     }

@@ -35,6 +35,9 @@ internal sealed class ServerFarm : IDisposable
     /// <summary>What each operation has.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(40);
 
+    /// <summary>The clock of all agents.</summary>
+    public SkippingClock Clock { get; } = new();
+
     public string Folder { get; }
 
     public int Port { get; }
@@ -176,7 +179,7 @@ internal sealed class ServerFarm : IDisposable
             before.Dispose();
         }
 
-        _agents[node] = new PostgresAgent(Cluster.Of(node), TimeProvider.System, text =>
+        _agents[node] = new PostgresAgent(Cluster.Of(node), Clock, text =>
         {
             lock (_log)
             {
