@@ -89,8 +89,9 @@ class BenchmarkTests(DirectoryTestCase):
         self.assertIn("the median of 3 runs (5 for HaCluster's defaults)", page.render(Results("", SETTINGS)))
 
     def test_a_failure_ends_only_its_own_event(self) -> None:
+        trial = FailingTrial(plan.Series("redis", "sentinel", ("off", "hung")), SETTINGS, "bm")
         with redirect_stdout(io.StringIO()):
-            cells = repeat(FailingTrial(plan.Series("redis", "sentinel", ("off", "hung")), SETTINGS, "bm"), RuntimeError)
+            cells = repeat(trial, RuntimeError)
         self.assertEqual([(1, "no primary"), (3, "")], [(len(cell.runs), cell.error) for cell in cells.values()])
 
     def test_the_page_shows_every_planned_cell_except_the_baseline(self) -> None:
