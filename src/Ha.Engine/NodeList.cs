@@ -110,8 +110,7 @@ public sealed record NodeList
             IsRestricted = member.IsRestricted,
         };
 
-    private static IPAddress AddressOf(string text) =>
-        IPAddress.TryParse(text, out var parsed) ? parsed : IPAddress.Any;
+    private static IPAddress AddressOf(string text) => AddressText.ParseStored(text) ?? IPAddress.Any;
 }
 
 /// <summary>A node in the embedded engine's node list.</summary>

@@ -305,7 +305,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     private void SetConfiguration(CorosyncConfiguration read)
     {
         _configuration = read;
-        _ringAddresses = [.. read.RingAddresses.Where(name => IPAddress.TryParse(name, out _)).Select(IPAddress.Parse)];
+        _ringAddresses = [.. read.RingAddresses.Select(AddressText.ParseStored).OfType<IPAddress>()];
         if (_ringAddresses.Count < read.RingAddresses.Count)
         {
             _ = Task.Run(() => _ringAddresses = [.. read.RingAddresses.SelectMany(AddressesOf)]);
@@ -316,7 +316,7 @@ public sealed unsafe class CorosyncLink(string group, string self, bool allowPla
     {
         try
         {
-            return IPAddress.TryParse(name, out var address) ? [address] : Dns.GetHostAddresses(name);
+            return AddressText.ParseStored(name) is { } address ? [address] : Dns.GetHostAddresses(name);
         }
         catch (SocketException)
         {

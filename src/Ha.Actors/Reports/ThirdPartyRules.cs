@@ -44,7 +44,7 @@ internal static class ThirdPartyRules
         var known = cib.Status.Nodes.SelectMany(node => ThirdPartyReport.Of(node)?.Known ?? []);
         var neighbors = known.Order(StringComparer.Ordinal).Concat(own is { Answers: true } ? [] : network.Neighbors);
         var onLink = neighbors.Where(text =>
-            IPAddress.TryParse(text, out var address) && network.Subnets.Any(subnet => subnet.Contains(address)));
+            AddressText.ParseWithZone(text) is { } address && network.Subnets.Any(subnet => subnet.Contains(address)));
 
         // A peer that has not listed its addresses could be taken for a third party.
         var areNodesKnown = cib.Status.Nodes.All(node => node.Name == self || node.IsMember != true

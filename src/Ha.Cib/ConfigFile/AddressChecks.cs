@@ -80,7 +80,7 @@ public static class AddressChecks
         {
             foreach (var text in node.Addresses)
             {
-                if (IPAddress.TryParse(text, out var address))
+                if (AddressText.ParseStored(text) is { } address)
                 {
                     owners.TryAdd(address, node.Name);
                 }

@@ -31,7 +31,7 @@ public static class VirtualAddresses
     /// <summary>Parses "192.0.2.1", or a comma-separated list of entries like "192.0.2.1/24 dev eth1".</summary>
     public static IEnumerable<IPAddress> In(string text) => text.Split(',')
         .Select(part => part.Trim().Split('/', ' ')[0])
-        .Select(part => IPAddress.TryParse(part, out var address) ? address : null)
+        .Select(AddressText.ParseStored)
         .OfType<IPAddress>();
 
     /// <summary>Returns the configured resources that have an address.</summary>

@@ -3,6 +3,7 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Engine.Membership;
 using Ha.Engine.Views;
+using Ha.InformationBase.Model;
 
 namespace Ha.Engine.Transport;
 
@@ -156,7 +157,8 @@ public static class EngineCodec
 
     private static IPAddress ReadAddress(ref WireReader reader)
     {
-        if (!IPAddress.TryParse(reader.Text(), out var address))
+        var address = AddressText.ParseWithZone(reader.Text());
+        if (address is null)
         {
             reader.Fail("it contains an invalid IP address");
         }

@@ -51,7 +51,8 @@ public sealed record JoinToken(string Node, byte[] Secret, byte[] Fingerprint, V
 
     private static IPEndPoint ReadEndpoint(ref WireReader reader)
     {
-        if (!IPEndPoint.TryParse(reader.Text(), out var endpoint))
+        var endpoint = AddressText.ParseEndpoint(reader.Text());
+        if (endpoint is null)
         {
             reader.Fail("no address");
         }

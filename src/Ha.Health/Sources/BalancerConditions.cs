@@ -1,4 +1,3 @@
-using System.Net;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
@@ -80,7 +79,7 @@ internal static class BalancerConditions
     }
 
     private static IEnumerable<Primitive> HoldersOf(Cib cib, BalancerReport report) =>
-        IPEndPoint.TryParse(report.Listen.Split('/')[0], out var listen)
+        AddressText.ParseEndpoint(report.Listen.Split('/')[0]) is { } listen
             ? VirtualAddresses.HoldersOf(cib.Configuration, listen.Address) : [];
 
     // The resource that has the balancer's address, or its clone.

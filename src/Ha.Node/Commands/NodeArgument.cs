@@ -29,7 +29,7 @@ internal static class NodeArgument
         var addresses = new List<IPAddress>();
         foreach (var word in cut < 0 ? [name] : text[(cut + 1)..].Split(','))
         {
-            var (address, error) = ParseAddress(word) is { } literal ? (literal, "")
+            var (address, error) = AddressText.ParseWithZone(word) is { } literal ? (literal, "")
                 : IsHostName(word) ? Choose(word, (resolve ?? Resolve)(word))
                 : (null, $"'{UserText.Printable(word)}' is neither an IP address nor a host name.");
             if (address is null)
@@ -51,13 +51,8 @@ internal static class NodeArgument
             read.Select(one => one.Error).FirstOrDefault(error => error.Length > 0) ?? "");
     }
 
-    // IPAddress.TryParse also accepts octal and short forms of IPv4, and drops a port after a bracketed IPv6 address.
-    private static IPAddress? ParseAddress(string text) => IPAddress.TryParse(text, out var address)
-        && (address.ToString() == text || (text.Contains(':', StringComparison.Ordinal) && text[0] != '['))
-            ? address : null;
-
     // A mistyped address such as 10.0.0.300 must not be looked up.
-    private static bool IsHostName(string text) => !IPAddress.TryParse(text, out _)
+    private static bool IsHostName(string text) => AddressText.ParseStored(text) is null
         && Uri.CheckHostName(text) == UriHostNameType.Dns && !text.Split('.')[^1].All(char.IsAsciiDigit);
 
     // IPv4 is preferred, so that the nodes of a dual-stack network get the same family.

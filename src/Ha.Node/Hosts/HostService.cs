@@ -179,7 +179,7 @@ internal sealed class HostService : IDisposable
     private HostAnswer CheckAddresses(IReadOnlyList<string> addresses)
     {
         var own = LocalAddresses.All();
-        return addresses.FirstOrDefault(text => !IPAddress.TryParse(text, out var address)
+        return addresses.FirstOrDefault(text => AddressText.ParseWithZone(text) is not { } address
             || !(own.Contains(address) || IPAddress.IsLoopback(address))) is { } missing
             ? Failed($"No network interface of {_settings.Name} has the new address {missing}.")
             : Ok() with { Words = [.. addresses.Where(IsRemovedWithPrimary)] };

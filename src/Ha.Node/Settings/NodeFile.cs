@@ -1,9 +1,9 @@
 using System.Globalization;
-using System.Net;
 using System.Text;
 using Ha.History;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Settings;
 
@@ -78,12 +78,12 @@ internal static class NodeFile
             "10s", Kind.Duration,
             (settings, value) => settings with { WatchdogTimeout = DurationOf(value) }),
         new("health.listen", "The address on which this node answers HTTP health checks from load balancers, such as \"0.0.0.0:7631\"", "none", Kind.Listener,
-            (settings, value) => settings with { HealthListen = value == "none" ? null : IPEndPoint.Parse(value) }),
+            (settings, value) => settings with { HealthListen = AddressText.ParseEndpoint(value) }),
         new("metrics.listen", "The address on which Prometheus can scrape /metrics without authentication, such as \"127.0.0.1:9664\"",
             "none", Kind.Listener,
             (settings, value) => settings with
             {
-                Metrics = settings.Metrics with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
+                Metrics = settings.Metrics with { Listen = AddressText.ParseEndpoint(value) },
             }),
         new("metrics.tls", "Serve the metrics over TLS, with the certificate of the web UI (page.certificate)",
             "false", Kind.Boolean,
@@ -104,7 +104,7 @@ internal static class NodeFile
             "none", Kind.Listener,
             (settings, value) => settings with
             {
-                Page = settings.Page with { Listen = value == "none" ? null : IPEndPoint.Parse(value) },
+                Page = settings.Page with { Listen = AddressText.ParseEndpoint(value) },
             }),
         new("page.certificate", "The PEM file with the web UI's certificate and its chain. If this is set to 'none', the node creates a self-signed certificate",
             "none", Kind.File,
@@ -257,7 +257,7 @@ internal static class NodeFile
         Kind.Interval when HoconUnits.TryDuration(text, null, out var span).Length > 0
             || span < TimeSpan.FromSeconds(1) =>
             $"is '{text}', which is not valid; write a duration of 1s or more, with its unit",
-        Kind.Listener when text != "none" && !(IPEndPoint.TryParse(text, out var place) && place.Port > 0) =>
+        Kind.Listener when text != "none" && AddressText.ParseEndpoint(text) is null =>
             $"is '{text}', which is not valid; write an IP address of this host with a port, such as 127.0.0.1:9664, or the value 'none' to open no port",
         Kind.Collector when text != "none" && !(Uri.TryCreate(text, UriKind.Absolute, out var place)
             && place.Scheme is "http" or "https" && place.UserInfo.Length == 0) =>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Ha.Engine;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
 using Ha.Resources.Linux;
 
@@ -18,7 +19,7 @@ internal static partial class NodeName
         var own = new Lazy<HashSet<IPAddress>>(LocalAddresses.All);
         bool IsLocal(IPAddress address) => !IPAddress.IsLoopback(address) && own.Value.Contains(address);
         bool HasKey(string node) => File.Exists(NodeKeyFile.PathOf(settings with { Name = node }));
-        bool NamesThisHost(string text) => IPAddress.TryParse(text, out var address)
+        bool NamesThisHost(string text) => AddressText.ParseStored(text) is { } address
             ? IsLocal(address) : HostNames.Resolve(text, s_resolveTimeout).Any(IsLocal);
         return settings with
         {

@@ -179,8 +179,7 @@ internal static class NodesFile
 
         public IPAddress? Address(HoconValue value)
         {
-            if (value is HoconScalar scalar && IPAddress.TryParse(scalar.Text, out var address)
-                && (address.ToString() == scalar.Text || scalar.Text.Contains(':', StringComparison.Ordinal)))
+            if (value is HoconScalar scalar && AddressText.ParseWithZone(scalar.Text) is { } address)
             {
                 return address;
             }

@@ -33,7 +33,7 @@ internal static class WebAddress
         var addresses = MemberList.Of(configuration) is { } list
             ? list.Members.Where(one => one.Name == node).SelectMany(one => one.Addresses)
             : configuration.Nodes.Where(one => one.Name == node).SelectMany(one => one.Addresses);
-        return addresses.Select(text => IPAddress.TryParse(text, out var address) ? address : null).OfType<IPAddress>()
+        return addresses.Select(AddressText.ParseStored).OfType<IPAddress>()
             .FirstOrDefault(one => isDualStack || one.AddressFamily == listen.AddressFamily);
     }
 }

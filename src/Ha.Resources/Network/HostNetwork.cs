@@ -58,14 +58,15 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
     /// <remarks>ARP would not do, because the kernel answers and accepts it even if a firewall drops all IP
     /// packets.</remarks>
     public Task<bool> Answers(string address, bool isNeighbor) => Task.Run(async () =>
-        IPAddress.TryParse(address, out var host) && (!isNeighbor || host.IsIPv6LinkLocal || InterfaceOf(host) != null)
+        AddressText.ParseWithZone(address) is { } host
+        && (!isNeighbor || host.IsIPv6LinkLocal || InterfaceOf(host) != null)
         && await NetworkProbe.AnswersPing(host, s_pingTimeout, CancellationToken.None));
 
     /// <inheritdoc/>
     public Task<int> CountAnswers(string address, int pings) => Task.Run(async () =>
     {
         var answers = new List<Task<bool>>();
-        while (answers.Count < pings && IPAddress.TryParse(address, out var host))
+        while (answers.Count < pings && AddressText.ParseWithZone(address) is { } host)
         {
             answers.Add(NetworkProbe.AnswersOnePing(host, s_pingTimeout, CancellationToken.None));
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
@@ -83,7 +84,7 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         Task.Run(() => ServiceCapture.IsClaimed(address, InterfaceOf(address)));
 
     /// <inheritdoc/>
-    public async Task<bool> IsFiltered(string address, int port) => IPAddress.TryParse(address, out var host)
+    public async Task<bool> IsFiltered(string address, int port) => AddressText.ParseWithZone(address) is { } host
         && (await NetworkProbe.Run(new IPEndPoint(host, port), null, s_connectTimeout, default)).IsUnreachable;
 
     /// <summary>Returns the addresses on some interfaces that the lines of /proc/net/arp list as complete.</summary>

@@ -15,7 +15,8 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
     public static string AddressOf(SimulatedHost host) => $"10.0.0.{host.Number}";
 
     public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps) => Task.FromResult(new ClientNetwork(
-        [AddressOf(host)], [IPNetwork.Parse("10.0.0.0/24")], host.HasDefaultRoute ? [Gateway] : [], []));
+        [AddressOf(host)], [new IPNetwork(new IPAddress([10, 0, 0, 0]), 24)],
+        host.HasDefaultRoute ? [Gateway] : [], []));
 
     public async Task<bool> Answers(string address, bool isNeighbor)
     {

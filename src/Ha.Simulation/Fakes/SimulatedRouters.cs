@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
@@ -40,7 +39,7 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
         _routers.RemoveAll(router => !router.IsAlive);
         var (cluster, errors) = VirtualRouterParameters.Read(id, parameters);
         Must.Hold(errors.IsEmpty);
-        var address = VrrpAddress.Of(IPAddress.Parse(cluster!.Router.Addresses[0].Text.Split('/')[0]));
+        var address = VrrpAddress.Of(VirtualAddresses.In(cluster!.Router.Addresses[0].Text).First());
         _routers.Add(new SimulatedRouter(this, host, cluster, new VirtualRouterSettings
         {
             Id = id,
@@ -56,7 +55,7 @@ internal sealed class SimulatedRouters(SimulatedCluster cluster)
     }
 
     public VrrpAddress AddressOf(SimulatedHost host) =>
-        VrrpAddress.Of(IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"10.0.0.{host.Number}")));
+        VrrpAddress.Of(new IPAddress([10, 0, 0, (byte)host.Number]));
 
     public bool IsFrozen(SimulatedHost host) => cluster.Network.IsFrozen(host.Number);
 

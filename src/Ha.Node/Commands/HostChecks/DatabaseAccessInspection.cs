@@ -30,7 +30,7 @@ internal static class DatabaseAccessInspection
         var (diagnostics, firewall) = (new DiagnosticList(), (FirewalldInspection?)null);
         var peers = Witnesses.OtherNodes(configuration).Where(node => node.Name != self)
             .SelectMany(node => node.Addresses.Take(1))
-            .Select(text => IPAddress.TryParse(text, out var address) ? address : null)
+            .Select(AddressText.ParseStored)
             .OfType<IPAddress>().ToList();
         foreach (var primitive in primitives)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using Ha.InformationBase.Model;
 
 namespace Ha.Node.Commands.HostChecks;
 
@@ -29,15 +30,8 @@ internal sealed partial record FirewalldZone(string Name, IReadOnlyList<string> 
             .Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <summary>Returns whether a source matches an address, or null if that is unknown.</summary>
-    public static bool? Matches(string source, IPAddress address)
-    {
-        if (IPNetwork.TryParse(source, out var network))
-        {
-            return network.Contains(address);
-        }
-
-        return IPAddress.TryParse(source, out var single) ? single.Equals(address) : null;
-    }
+    public static bool? Matches(string source, IPAddress address) =>
+        AddressText.ParseNetwork(source)?.Contains(address);
 
     /// <summary>True if a port or a range of ports, such as 5404-5412, includes the port.</summary>
     public static bool Includes(string ports, int port) => ports.Split('-') is var ends

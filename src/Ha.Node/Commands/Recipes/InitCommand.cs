@@ -223,12 +223,7 @@ internal sealed class InitCommand
         };
     }
 
-    // IPAddress also accepts abbreviations such as 10.1, which here are typing mistakes.
-    private static bool IsAddress(string text) =>
-        text.Split('/') is { Length: <= 2 } parts && IPAddress.TryParse(parts[0], out var address)
-        && (parts[0].Contains(':') || address.ToString() == parts[0])
-        && (parts.Length == 1 || (parts[1].All(char.IsAsciiDigit) && byte.TryParse(parts[1], out var length)
-            && length <= address.GetAddressBytes().Length * 8));
+    private static bool IsAddress(string text) => AddressText.ParseWithPrefix(text) is not null;
 
     private static (string? Text, string Error) Added(string path, RecipeRequest request, RecipeDraft draft, Cib cib) =>
         NameLookup.AllResources(cib.Configuration).Any(one => one.Id == request.AddedName)

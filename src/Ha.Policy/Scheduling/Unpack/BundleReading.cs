@@ -94,7 +94,7 @@ internal static class BundleReading
 
     private static string NextAddress(string address)
     {
-        if (IPAddress.TryParse(address, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6)
+        if (AddressText.ParseStored(address) is { AddressFamily: AddressFamily.InterNetworkV6 } ip)
         {
             var bytes = ip.GetAddressBytes();
             BinaryPrimitives.WriteUInt128BigEndian(bytes, BinaryPrimitives.ReadUInt128BigEndian(bytes) + 1);

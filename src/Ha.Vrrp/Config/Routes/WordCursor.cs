@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.Model;
 
 namespace Ha.Vrrp.Config.Routes;
 
@@ -112,7 +113,7 @@ internal sealed class WordCursor(string text)
             word = Text(word);
         }
 
-        if (TryAddress(word, out var address))
+        if (AddressText.Parse(word) is { } address)
         {
             return CheckFamily(address) ? address : null;
         }
@@ -130,55 +131,28 @@ internal sealed class WordCursor(string text)
         }
 
         var parts = word.Split('/');
-        if (parts.Length > 2 || !TryAddress(parts[0], out var address))
+        if (parts.Length > 2 || AddressText.Parse(parts[0]) is not { } address)
         {
             Fail($"'{word}' is neither a network, such as 10.1.0.0/16, nor a supported keyword");
             return null;
         }
 
-        var maxLength = address.GetAddressBytes().Length * 8;
-        var length = maxLength;
-        if (parts.Length == 2
-            && (!int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out length)
-                || length > maxLength))
+        if (AddressText.ParseNetwork(word) is not { } network)
         {
-            Fail($"'{word}' has an invalid prefix length; use 0 to {maxLength} after the /");
+            Fail($"'{word}' has an invalid prefix length; use 0 to {AddressText.BitsOf(address)} after the /");
             return null;
         }
 
-        var network = new IPNetwork(NetworkAddress(address, length), length);
         if (!network.BaseAddress.Equals(address))
         {
             Fail($"'{word}' has host bits set; use the network address {network}");
         }
 
-        return CheckFamily(address) ? new NetworkPrefix(address, length) : null;
+        return CheckFamily(address) ? new NetworkPrefix(address, network.PrefixLength) : null;
     }
 
     /// <summary>Sets the address family from the word "inet" or "inet6".</summary>
     public void Family(string word) => _ = CheckFamily(word == "inet6" ? IPAddress.IPv6Any : IPAddress.Any);
-
-    private static IPAddress NetworkAddress(IPAddress address, int length)
-    {
-        var bytes = address.GetAddressBytes();
-        for (var at = 0; at < bytes.Length; at++)
-        {
-            var bits = Math.Clamp(length - (at * 8), 0, 8);
-            bytes[at] &= (byte)(0xff << (8 - bits));
-        }
-
-        return new IPAddress(bytes);
-    }
-
-    // IPAddress.TryParse accepts short forms such as 10.1, which are almost always typos, so IPv4 addresses must have
-    // four parts.
-    private static bool TryAddress(string word, out IPAddress address)
-    {
-        var isWhole = word.Contains(':', StringComparison.Ordinal) || word.Count(letter => letter == '.') == 3;
-        address = IPAddress.TryParse(word, out var parsed) && isWhole && !word.Contains('%', StringComparison.Ordinal)
-            ? parsed : IPAddress.None;
-        return address != IPAddress.None;
-    }
 
     private static bool TryNumber(string word, bool isHexadecimal, out uint number)
     {
