@@ -1,6 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Databases;
 using Ha.Health.Facts;
@@ -22,19 +19,22 @@ public sealed class ReleasedRecordTests
     private const string Release = "eee7e06";
     private const long RecordedAt = 1798799745;
 
+    private static readonly Recording s_recorded = new(Release);
+
     [Theory, InlineData("n1"), InlineData("n2"), InlineData("n3")]
     public async Task The_log_and_the_history_give_what_was_recorded(string name)
     {
         using var node = await SampleNode.Open(name, Release);
         var cib = node.View.Cib;
-        Assert.Equal(Text("cib.xml"), CibXmlWriter.Write(cib).TrimEnd());
-        Assert.Equal(Text("cluster.conf"), cib.SourceText.TrimEnd());
+        Assert.Equal(s_recorded.Text("cib.xml"), CibXmlWriter.Write(cib).TrimEnd());
+        Assert.Equal(s_recorded.Text("cluster.conf"), cib.SourceText.TrimEnd());
 
         // The recorded times are those of n1.
         var plan = PolicyEngine.Plan(cib, RecordedAt);
-        AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds");
-        AssertSame("fencing.json", FenceView.History(node.View.Cib, HealthRules.FencingOf(node.View), null));
-        AssertSame("events.json", await new EventFilter(null, null, null, null, null).Find(node, 0, default), "at");
+        s_recorded.AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds");
+        s_recorded.AssertSame("fencing.json", FenceView.History(node.View.Cib, HealthRules.FencingOf(node.View), null));
+        var events = await new EventFilter(null, null, null, null, null).Find(node, 0, default);
+        s_recorded.AssertSame("events.json", events, "at");
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class ReleasedRecordTests
     // The sample lists what the three database agents of that release published in a lab.
     [Fact]
     public void Every_database_record_is_declared_and_keeps_its_bytes() => Assert.All(
-        Text("database-records.txt").Split('\n').Select(line => line.Split(' ', 3)),
+        s_recorded.Text("database-records.txt").Split('\n').Select(line => line.Split(' ', 3)),
         words =>
         {
             var (name, value) = (words[1], words[2]);
@@ -89,9 +89,4 @@ public sealed class ReleasedRecordTests
         var backup = BackupFile.Read(File.ReadAllBytes(SampleNode.Recorded("backup.tar", Release))).Backup!;
         Assert.Equal(("n1", node.View.Cib.Configuration), (backup.Node, backup.Change.Configuration));
     }
-
-    private static string Text(string file) => File.ReadAllText(SampleNode.Recorded(file, Release)).TrimEnd();
-
-    private static void AssertSame<T>(string file, T reply, params string[] ignored) => ReleasedSampleTests.AssertSame(
-        JsonNode.Parse(Text(file)), JsonSerializer.SerializeToNode(reply, typeof(T), ReplyJson.Default), ignored);
 }

@@ -47,13 +47,16 @@ internal sealed class SampleNode : INodeGateway, IDisposable
 
     public NodeSettings Settings { get; }
 
-    /// <summary>The state after the last log entry, in the membership that status.json records for n1.</summary>
+    /// <summary>The state after the last log entry, in the membership that status.json records for the first node.</summary>
     public ReplicaView View { get; private set; } = null!;
 
     /// <summary>The configuration of each revision as it was applied, without later changes such as a drain.</summary>
     public List<Configuration> Applied { get; } = [];
 
     public List<CibChange> Changes { get; } = [];
+
+    /// <summary>The state after each of the <see cref="Changes"/>.</summary>
+    public List<Cib> States { get; } = [];
 
     public static string Recorded(string file, string release = "adef640") =>
         Path.Combine(Repository.Root, "tests/Ha.Tests/Released", release, file);
@@ -117,22 +120,24 @@ internal sealed class SampleNode : INodeGateway, IDisposable
     private async Task<ReplicaView> ReplayLog()
     {
         using var store = new SqliteLogStore(PathOf("var/lib/ha/log.db"));
-        var log = Assert.IsType<LogOpening.Opened>(await store.Open(default));
-        Assert.Null(log.Snapshot);
-        var cib = Cib.Empty;
+        var (log, damage) = ReplicaLog.Read(Assert.IsType<LogOpening.Opened>(await store.Open(default)));
+        Assert.Equal("", damage);
+        var cib = log.SnapshotCib;
         foreach (var entry in log.Entries)
         {
             Assert.True(entry.TryRead(out var change, out var error), error);
             cib = CibChanges.Apply(cib, change!).Cib;
             Changes.Add(change!);
+            States.Add(cib);
             if (change is CibChange.SetConfiguration revision)
             {
                 Applied.Add(revision.Configuration);
             }
         }
 
-        var epoch = Changes.OfType<CibChange.StartEpoch>().Last().Epoch;
-        ValueList<string> members = ["n1", "n2", "n3"];
-        return new ReplicaView("n1", cib, new EpochState.Active(epoch, members, "n1"), log.Entries.Count, members);
+        var prefix = Settings.Name[..^1];
+        ValueList<string> members = [$"{prefix}1", $"{prefix}2", $"{prefix}3"];
+        var epoch = new EpochState.Active(log.Meta.LogEpoch, members, members[0]);
+        return new ReplicaView(members[0], cib, epoch, log.LastIndex, members);
     }
 }

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Health.Facts;
 using Ha.Health.Records;
@@ -20,6 +17,7 @@ public sealed class SampleOf33feb6fTests
 {
     private const string Release = "33feb6f";
 
+    private static readonly Recording s_recorded = new(Release);
     private static readonly DateTimeOffset s_recordedAt = new(2027, 1, 3, 9, 17, 16, TimeSpan.Zero);
 
     [Theory, InlineData("n1"), InlineData("n2"), InlineData("n3")]
@@ -28,27 +26,22 @@ public sealed class SampleOf33feb6fTests
         using var node = await SampleNode.Open(name, Release);
         var cib = node.View.Cib;
         var export = CibXmlWriter.Write(RecordRegistry.ForExport(PacemakerView.Of(cib)), CibDialect.Pacemaker3);
-        Assert.Equal(Text("cib.xml"), export.TrimEnd());
-        Assert.Equal(Text("cluster.conf"), cib.SourceText.TrimEnd());
+        Assert.Equal(s_recorded.Text("cib.xml"), export.TrimEnd());
+        Assert.Equal(s_recorded.Text("cluster.conf"), cib.SourceText.TrimEnd());
 
         // Sentences for humans may change. The daemon, and not the log, knew lost-after and the longest silence.
         var now = ClockCorrection.ToCluster(cib, s_recordedAt.ToUnixTimeSeconds());
         var status = StatusView.Of(node.View, PolicyEngine.Plan(cib, now), now);
-        AssertSame("status.json", status, "sinceSeconds", "text", "next", "lostAfterMs", "longestSilenceMs");
-        AssertSame("fencing.json", FenceView.History(cib, HealthRules.FencingOf(node.View), null));
+        s_recorded.AssertSame("status.json", status, "sinceSeconds", "text", "next", "lostAfterMs", "longestSilenceMs");
+        s_recorded.AssertSame("fencing.json", FenceView.History(cib, HealthRules.FencingOf(node.View), null));
 
         // The recorded times are those of n1.
         var events = await new EventFilter(null, null, null, null, null).Find(node, 0, default);
-        AssertSame("events.json", events, name == "n1" ? "" : "at");
+        s_recorded.AssertSame("events.json", events, name == "n1" ? "" : "at");
     }
 
     [Fact]
-    public void Every_record_is_declared_and_readable() => Assert.All(
-        JsonNode.Parse(Text("records.json"))!["records"]!.AsArray(),
-        record => Assert.True(
-            RecordRegistry.Find($"{record!["node"]}" == "" ? RecordScope.Cluster : RecordScope.Node, $"{record["name"]}")
-                ?.IsReadable($"{record["value"]}"),
-            $"{record}"));
+    public void Every_record_is_declared_and_readable() => s_recorded.AssertRecordsAreReadable();
 
     [Fact]
     public async Task The_files_and_the_backup_give_the_members_and_the_configuration_of_the_log()
@@ -78,9 +71,4 @@ public sealed class SampleOf33feb6fTests
         await node.WebAuth().Invoke(signIn, _ => Task.CompletedTask);
         Assert.Equal(status, signIn.Response.StatusCode);
     }
-
-    private static string Text(string file) => File.ReadAllText(SampleNode.Recorded(file, Release)).TrimEnd();
-
-    private static void AssertSame<T>(string file, T reply, params string[] ignored) => ReleasedSampleTests.AssertSame(
-        JsonNode.Parse(Text(file)), JsonSerializer.SerializeToNode(reply, typeof(T), ReplyJson.Default), ignored);
 }

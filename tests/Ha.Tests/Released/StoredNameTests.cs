@@ -15,20 +15,18 @@ public sealed class StoredNameTests
 {
     private static readonly string[] s_jsonAssemblies = ["Ha.Api", "Ha.Cli", "Ha.History", "Ha.Vrrp", "ha"];
 
-    [Fact]
-    public void Every_name_that_adef640_wrote_to_the_log_still_exists() =>
-        AssertContainsAll("adef640/cib-names.txt", CibNames());
+    [Theory, InlineData("adef640"), InlineData("33feb6f")]
+    public void Every_name_that_a_release_wrote_to_the_log_still_exists(string release) =>
+        AssertContainsAll($"{release}/cib-names.txt", CibNames());
 
+    // 1.1.0 rejects a field or type that it does not know, so this build may not have more either.
     [Fact]
-    public void Every_JSON_field_of_adef640_still_exists() => AssertContainsAll("adef640/json-fields.txt", JsonFields());
+    public void The_log_has_exactly_the_names_of_156496b() =>
+        Assert.Equal(Recorded("156496b/cib-names.txt"), CibNames().Distinct().Order(StringComparer.Ordinal));
 
-    // 1.0 rejects a field or type that it does not know, so this build may not have more either.
-    [Fact]
-    public void The_log_has_exactly_the_names_of_33feb6f() =>
-        Assert.Equal(Recorded("33feb6f/cib-names.txt"), CibNames().Distinct().Order(StringComparer.Ordinal));
-
-    [Fact]
-    public void Every_JSON_field_of_33feb6f_still_exists() => AssertContainsAll("33feb6f/json-fields.txt", JsonFields());
+    [Theory, InlineData("adef640"), InlineData("33feb6f"), InlineData("156496b")]
+    public void Every_JSON_field_of_a_release_still_exists(string release) =>
+        AssertContainsAll($"{release}/json-fields.txt", JsonFields());
 
     [Fact]
     public void The_attributes_through_which_nodes_coordinate_keep_their_names() => Assert.Equal(

@@ -21,6 +21,8 @@ public sealed class SurfaceOfEee7e06Tests() : SurfaceTests("eee7e06");
 
 public sealed class SurfaceOf33feb6fTests() : SurfaceTests("33feb6f");
 
+public sealed class SurfaceOf156496bTests() : SurfaceTests("156496b");
+
 /// <summary>This build has every item of a release's surface.txt. It may have more. Each test takes one section of the
 /// file and fails on any line that does not match the code, which includes a line that it cannot interpret.</summary>
 public abstract class SurfaceTests(string release)
@@ -143,6 +145,7 @@ public abstract class SurfaceTests(string release)
         var places = new Queue<string>(
             release == "adef640" ? s_lastPlaces.SelectMany(one => Enumerable.Repeat(one.Place, one.Keys)) : []);
         var recorded = Section(ClusterKeys)
+            .Select(line => line.Replace(" (accepted, without effect)", "", StringComparison.Ordinal))
             .Select(line => release == "adef640" && line.StartsWith($"{Last}: ", StringComparison.Ordinal)
                 ? places.Dequeue() + line[Last.Length..] : line)
             .ToList();
