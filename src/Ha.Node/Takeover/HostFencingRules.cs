@@ -156,6 +156,13 @@ internal static class HostFencingRules
 
         yield return Difference(
             $"sbd stops, and the ha daemon feeds {device} instead, with a timeout of {HoconUnits.Show(WatchdogTimeout(configuration, host))}");
+        if (TimeoutActionOf(host) is { } action)
+        {
+            yield return Difference(
+                $"sbd's timeout action is {action}, but under HaCluster the watchdog resets a node that fences itself. "
+                + (action == "off" ? "The host boots and rejoins, unless ha.service is disabled" : "No crash dump is written"));
+        }
+
         var timeout = host.Node.Watchdog is null ? host.SbdTimeout : host.Node.WatchdogTimeout;
         var least = timeout + WatchdogPromise.MinHeadroom;
         if (WatchdogPromise.ConfiguredTimeout(configuration) is { Ticks: > 0 } wait && wait < least)
@@ -163,6 +170,16 @@ internal static class HostFencingRules
             yield return Required(
                 $"{PacemakerOption} is {HoconUnits.Show(wait)}, which leaves no margin for the watchdog's timeout", $"raise it to at least {HoconUnits.Show(least)}");
         }
+    }
+
+    // Returns null for a reboot. The value is a list such as "flush,off", and the option -r overrides the variable.
+    private static string? TimeoutActionOf(HostFencing host)
+    {
+        var words = host.Value("SBD_OPTS").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var option = words.Zip(words.Skip(1).Append(""), (word, next) => word == "-r" ? word + next : word)
+            .LastOrDefault(word => word.StartsWith("-r", StringComparison.Ordinal));
+        return (option?[2..] ?? host.Value("SBD_TIMEOUT_ACTION")).Split(',', StringSplitOptions.TrimEntries)
+            .FirstOrDefault(part => part is "off" or "crashdump");
     }
 
     private static IEnumerable<TakeoverFinding> OfWatchdogReturn(Configuration configuration, HostFencing host)

@@ -67,6 +67,18 @@ public sealed class HostFencingTests
     public void The_daemon_gets_the_watchdog_of_diskless_SBD(string? sbd, string wait, string expected) => Assert.Equal(
         expected, HostFencingRules.NodeLines(Read(3, "", wait).Configuration, Host(sbd)).Replace("\"", "", StringComparison.Ordinal));
 
+    [Theory]
+    [InlineData("SBD_TIMEOUT_ACTION=flush,off", "is off, .* boots and rejoins")]
+    [InlineData("SBD_TIMEOUT_ACTION=\"crashdump, noflush\"", "is crashdump, .* No crash dump")]
+    [InlineData("SBD_TIMEOUT_ACTION=reboot\nSBD_OPTS=\"-v -r off\"", "is off")]
+    [InlineData("SBD_TIMEOUT_ACTION=off\nSBD_OPTS=-rreboot", "^$")]
+    [InlineData("SBD_TIMEOUT_ACTION=flush,reboot", "^$")]
+    [InlineData(Diskless, "^$")]
+    [InlineData(Disk + "\nSBD_TIMEOUT_ACTION=off", "^$")]
+    public void A_timeout_action_that_ends_with_diskless_SBD_is_named(string sbd, string expected) => Assert.Matches(
+        expected, string.Concat(HostFencingRules.OfTakeover(Read(3, "", "10").Configuration, Host(sbd))
+            .Select(one => one.ToString()).Where(text => text.Contains("timeout action", StringComparison.Ordinal))));
+
     [Fact]
     public void A_watchdog_that_cannot_be_disarmed_prevents_both_directions()
     {
