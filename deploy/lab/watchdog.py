@@ -59,8 +59,9 @@ class Watchdog:
             self.timeout = struct.unpack_from("<i", body, 32)[0]
             self.pat()
             return 0, struct.pack("<iIII", 0, 0, 0, 0) + struct.pack("<i", self.timeout)
-        if kind == RELEASE and self.is_disarmed:
-            self.bites_at = None
+        if kind == RELEASE:
+            # As in Linux, closing an armed device feeds it once more.
+            self.bites_at = None if self.is_disarmed else time.monotonic() + self.timeout
         return None if kind in (FORGET, INTERRUPT) else (0, b"") if kind in (RELEASE, FLUSH) else (UNKNOWN, b"")
 
     def serve(self):

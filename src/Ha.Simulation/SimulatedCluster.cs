@@ -473,6 +473,7 @@ public sealed partial class SimulatedCluster : IDisposable
         host.Disk.Crash();
         host.Link!.Stop();
         running.Kill();
+        host.Watchdog?.Dispose();
         host.Daemon = null;
         host.Node = null;
         host.View = null;

@@ -4,6 +4,7 @@ using Ha.Actors.Execution;
 using Ha.Actors.Fencing;
 using Ha.Actors.Replication;
 using Ha.Resources.Agents;
+using Ha.Resources.Watchdog;
 using Ha.Simulation.Fakes;
 
 namespace Ha.Simulation;
@@ -12,6 +13,16 @@ namespace Ha.Simulation;
 /// switches.</summary>
 public sealed partial class SimulatedCluster
 {
+    /// <summary>The driver that the daemons find for their watchdogs.</summary>
+    public WatchdogDriver WatchdogDriver { get; set; } = WatchdogDriver.Softdog;
+
+    /// <summary>Returns how long after a feed a watchdog really resets its host, for a timeout. Null stands for the
+    /// latest time that the driver allows.</summary>
+    public Func<TimeSpan, TimeSpan>? WatchdogDelay { get; set; }
+
+    /// <summary>Why the daemons that start from now on doubt their watchdogs; empty if they do not.</summary>
+    public string WatchdogDoubt { get; set; } = "";
+
     /// <summary>The value of every secret in a simulated configuration. It must never appear in a log.</summary>
     public const string SecretMarker = "tH1s-1s-a-s3cret";
 
@@ -47,9 +58,10 @@ public sealed partial class SimulatedCluster
     // The watchdog is hardware, so the same instance is reused across daemon restarts.
     private NodeWatchdog WatchdogOf(SimulatedHost host, TimeSpan time)
     {
-        var watchdog = host.Watchdog ??= new SimulatedWatchdog(Scheduler, time, () => Restart(host));
+        var watchdog = host.Watchdog ??= new SimulatedWatchdog(
+            Scheduler, time, WatchdogDelay ?? WatchdogDriver.Latest, () => Restart(host));
         return NodeWatchdog.Open(
-            watchdog.Open, time, watchdog,
+            watchdog.Open, new FoundWatchdog("/dev/watchdog", WatchdogDriver) { Doubt = WatchdogDoubt }, time, watchdog,
             cib => LeaveMachine.HasUnprobed(cib, host.Name, host.Truth.Definitions)
                 || LeaveMachine.Remaining(cib, host.Name).Any(host.Truth.Started.MayRun));
     }

@@ -14,7 +14,8 @@ internal sealed class Scene : IDisposable
     public Scene(
         int nodes, bool isEmbedded = false, TimeSpan? watchdog = null, int seed = 1, TimeSpan? lostAfter = null,
         bool hasPager = false, bool hasProcedures = false, bool recordsHosts = false, bool isQuick = false,
-        Func<string, bool>? asksThirdParties = null, bool hasMemberList = false, bool hasStore = false)
+        Func<string, bool>? asksThirdParties = null, bool hasMemberList = false, bool hasStore = false,
+        Action<SimulatedCluster>? prepare = null)
     {
         var engine = Knobs.Default.Engine with { DetectionTime = lostAfter ?? Knobs.Default.Engine.DetectionTime };
         var knobs = new Knobs { IsEmbedded = isEmbedded, Engine = engine };
@@ -44,6 +45,7 @@ internal sealed class Scene : IDisposable
             UseMemberList();
         }
 
+        prepare?.Invoke(Cluster);
         Cluster.Hosts.ToList().ForEach(host => Cluster.Boot(host.Name));
         Until(() => Cluster.Hosts.All(host =>
             host.View?.Epoch is EpochState.Active active && active.Members.Count == nodes));

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Resources.Watchdog;
 using Xunit.Abstractions;
 
 namespace Ha.Simulation.Tests;
@@ -75,6 +76,10 @@ public sealed class WatchdogSeedTests(ITestOutputHelper output)
     {
         var run = new SeedRun(seed, null, Scenario.WithWatchdogs);
         run.Cluster.WatchdogTimeout = s_time;
+
+        // Every other cluster has a chipset's timer, which resets as early or as late as it can.
+        run.Cluster.WatchdogDriver = seed % 2 == 0 ? WatchdogDriver.Softdog : WatchdogDriver.Tco;
+        run.Cluster.WatchdogDelay = seed % 4 == 1 ? WatchdogDriver.Tco.Earliest : null;
         return run;
     }
 

@@ -17,22 +17,23 @@ namespace Ha.Actors.Fencing;
 /// <param name="MayRunResources">Returns true if any cluster resource may be running on this host.</param>
 public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record, Func<Cib, bool> MayRunResources)
 {
+    /// <summary>Why the device may not reset the host, as a clause. The node then makes no promise.</summary>
+    public string Doubt { get; init; } = "";
+
     /// <summary>Opens the watchdog device, which restarts its countdown. If that would delay the reset beyond the time
     /// that the previous incarnation promised its peers, the device is opened only when it is first fed.</summary>
-    /// <param name="open">Opens the device and returns it with its actual timeout.</param>
-    /// <param name="timeout">The timeout to assume before the device is opened.</param>
+    /// <param name="open">Opens the device.</param>
+    /// <param name="found">What is known about the device before that.</param>
+    /// <param name="timeout">The configured timeout.</param>
     /// <param name="record">The watchdog promise that the previous incarnation stored; see
     /// <see cref="WatchdogActor"/>.</param>
     /// <param name="mayRunResources">Returns true if any cluster resource may be running on this host.</param>
     public static NodeWatchdog Open(
-        Func<(IWatchdog Device, TimeSpan Timeout)> open, TimeSpan timeout, IWatchdogRecord record,
+        Func<IWatchdog> open, FoundWatchdog found, TimeSpan timeout, IWatchdogRecord record,
         Func<Cib, bool> mayRunResources)
     {
-        var (device, time) = record.Read() is { } saved
-            && !WatchdogChecks.IsInTime(saved.Promise, saved.SinceContact, timeout)
-                ? (new LazyWatchdog(() => open().Device), timeout) : open();
-        return new NodeWatchdog(
-            new WatchdogFeeder(device, time > timeout ? time : timeout), record, mayRunResources);
+        var device = WatchdogChecks.MayOpen(record.Read(), found, timeout) ? open() : new LazyWatchdog(open, timeout);
+        return new(new WatchdogFeeder(device, found.Driver, timeout), record, mayRunResources) { Doubt = found.Doubt };
     }
 }
 
@@ -43,6 +44,9 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// <para>While a promise is in force and resources may be running, the watchdog is fed only if the reset would still
 /// occur within the promised time after the last acknowledged heartbeat. Otherwise the other nodes would count an
 /// isolated or hung node as fenced while its resources kept running.</para>
+/// <para>The pace of feeding follows the earliest time at which the driver can reset, and the promise follows its
+/// worst case (<see cref="WatchdogDriver"/>). Otherwise an early reset would hit a healthy host, or a late one would
+/// come after the resources have started elsewhere. A device that may not reset gets no promise.</para>
 /// <para>A promise binds this node from the moment it is proposed, and the shortest known promise applies. The other
 /// nodes may commit a promise without this node learning of it.</para>
 /// <para>The promise and the last contact time are stored before the promise is proposed. Otherwise a restarted daemon
@@ -62,7 +66,7 @@ public sealed record NodeWatchdog(WatchdogFeeder Feeder, IWatchdogRecord Record,
 /// </remarks>
 public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchdog watchdog) : UntypedActor, IWithTimers
 {
-    // The share of the watchdog's timeout that may pass unfed before the resources are stopped.
+    // The share of the earliest time to reset that may pass unfed before the resources are stopped.
     private const double ShareBeforeStops = 0.3;
 
     private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(1);
@@ -229,7 +233,8 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             IsBeingFenced = IsBeingFenced(),
         };
         Feed(view);
-        if (_isRestarting && !_isReadyForRestart && _starvingSince is null && WatchdogChecks.MayExtend(view))
+        if (_isRestarting && !_isReadyForRestart && _starvingSince is null
+            && WatchdogChecks.MayExtend(view, watchdog.Feeder.Driver, watchdog.Feeder.Timeout))
         {
             watchdog.Feeder.ExtendForRestart();
             _isReadyForRestart = true;
@@ -237,7 +242,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         // The executor may be waiting for a new epoch. Most of the remaining time is needed for the stops.
-        if (promise is not null && Context.Now - _starvingSince >= watchdog.Feeder.Timeout * ShareBeforeStops)
+        if (promise is not null && Context.Now - _starvingSince >= watchdog.Feeder.Earliest * ShareBeforeStops)
         {
             Context.Parent.Tell(new ExecutorMessage.WatchdogExpiring());
         }
@@ -296,6 +301,11 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         var wanted = WatchdogPromise.Desired(cib, watchdog.Feeder.Timeout, out var whyNot);
+        if (wanted is not null && watchdog.Doubt.Length > 0)
+        {
+            (wanted, whyNot) = (null, $"its watchdog may not reset it, because {watchdog.Doubt}");
+        }
+
         if (whyNot.Length > 0 && whyNot != _whyNot)
         {
             _log.Warning($"Watchdog fencing is not available for this node: {whyNot}");
@@ -303,9 +313,10 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
 
         _whyNot = whyNot;
         var shortest = EngineTiming.ShortestWatchdogPromise(
-            watchdog.Feeder.Timeout, _view!.DetectionTime, Context.Now - _hostLostAt < EngineTiming.FlapMemory);
+            watchdog.Feeder.WorstCase, _view!.DetectionTime, Context.Now - _hostLostAt < EngineTiming.FlapMemory);
         shortest += needsStore ? EngineTiming.ExtraForClaim(_view.DetectionTime) : TimeSpan.Zero;
-        var allowance = _isRestarting ? WatchdogChecks.RestartAllowance : TimeSpan.Zero;
+        var allowance = _isRestarting
+            ? WatchdogChecks.RestartAllowance(watchdog.Feeder.Driver, watchdog.Feeder.Timeout) : TimeSpan.Zero;
         return MaintenanceRules.IsNodeInMaintenance(cib, _self) ? null
             : (wanted < shortest ? shortest : wanted) + allowance;
     }
@@ -317,7 +328,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             var isLost = !watchdog.Feeder.TryFeed(view);
             if (isLost && _starvingSince is null)
             {
-                _log.Warning($"The watchdog will reset this host within {watchdog.Feeder.Timeout.TotalSeconds:0} s because " + (
+                _log.Warning($"The watchdog will reset this host within {Math.Ceiling(watchdog.Feeder.Driver.Latest(watchdog.Feeder.Timeout).TotalSeconds):0} s because " + (
                     view is { Promise: not null, IsBeingFenced: true } ? "the node is being fenced."
                     : "the node has lost contact with the cluster and may still be running resources."));
             }
@@ -357,7 +368,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
         }
 
         var hasRecentContact = _lastContactAt is { } at && WatchdogChecks.IsInTime(
-            wanted ?? TimeSpan.MaxValue, Context.Now - at, watchdog.Feeder.Timeout);
+            wanted ?? TimeSpan.MaxValue, Context.Now - at, watchdog.Feeder.WorstCase);
         var next = hasRecentContact ? wanted : null;
         if (next == Promised)
         {

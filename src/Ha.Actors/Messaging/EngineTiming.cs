@@ -53,13 +53,13 @@ public static class EngineTiming
 
     /// <summary>Returns the shortest time to reset that a node may promise for its watchdog. While the engine waits for
     /// a failed member, no heartbeat is acknowledged, and the healthy nodes must keep feeding theirs.</summary>
-    /// <param name="watchdogTimeout">The timeout of the node's watchdog.</param>
+    /// <param name="untilReset">The longest time from the last feed of the node's watchdog to the reset.</param>
     /// <param name="detectionTime">The engine's failure detection time.</param>
     /// <param name="mayRingFlap">True if corosync may have to form several rings in a row; see
     /// <see cref="FlapMemory"/>.</param>
     public static TimeSpan ShortestWatchdogPromise(
-        TimeSpan watchdogTimeout, TimeSpan detectionTime, bool mayRingFlap) =>
-        watchdogTimeout + WatchdogPromise.MinHeadroom
+        TimeSpan untilReset, TimeSpan detectionTime, bool mayRingFlap) =>
+        untilReset + WatchdogPromise.MinHeadroom
         + TimeSpan.FromSeconds(Math.Ceiling(detectionTime.TotalSeconds * (mayRingFlap ? 4.5 : 1.5)));
 
     /// <summary>Returns how much longer the promise of a pair with a witness store is. Its survivor has no quorum

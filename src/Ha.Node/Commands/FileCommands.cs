@@ -136,10 +136,9 @@ internal static class FileCommands
 
         var ofWatchdog = Hosting.HostWatchdog.CheckDevice(settings, path, WatchdogDrivers.OfHost);
         diagnostics = [.. diagnostics, .. ofWatchdog, .. settings?.CheckEnvironment() ?? []];
-        if (!call.Json && settings?.Watchdog is { } device
-            && WatchdogDrivers.OfHost.ChoiceFor(device) is { Modules: [_, ..] } choice)
+        if (!call.Json && Hosting.HostWatchdog.Describe(settings, WatchdogDrivers.OfHost) is [_, ..] watchdog)
         {
-            call.Note(WatchdogDriverRules.Describe(device, choice));
+            call.Note(watchdog);
         }
 
         DiagnosticsText.Print(call, path, diagnostics, withSummary: true, "Changes to node.conf take effect after 'systemctl restart ha'.");

@@ -33,6 +33,12 @@ internal static class HostWatchdog
                 "HA2147", at, $"{settings.Name} has no watchdog set in {NodeFile.DefaultPath}, so {option.Name} has no effect for this node",
                 "set 'watchdog = /dev/watchdog' in node.conf, or configure a fence device for this node");
         }
+        else if (WatchdogDrivers.OfHost.ChoiceFor(settings.Watchdog) is { Doubt: [_, ..] doubt, Modules: [] })
+        {
+            diagnostics.Warning(
+                "HA2148", at, $"the watchdog of {settings.Name} cannot be used for fencing. {settings.Watchdog} may not reset this host, because {doubt}",
+                "add another watchdog or let ha load softdog, and run 'systemctl restart ha'");
+        }
         else if (WatchdogPromise.Desired(
             Cib.Empty with { Configuration = configuration }, settings.WatchdogTimeout, out var why) is null)
         {
@@ -60,6 +66,16 @@ internal static class HostWatchdog
         };
     }
 
+    /// <summary>Says which device the daemon relies on or loads. It is empty if the daemon has none, or cannot
+    /// start.</summary>
+    public static string Describe(NodeSettings? settings, WatchdogDrivers drivers) =>
+        settings?.Watchdog is not { } device ? "" : drivers.ChoiceFor(device) switch
+        {
+            { Obstacle: [_, ..] } => "",
+            { Modules: [_, ..] } choice => WatchdogDriverRules.Describe(device, choice),
+            _ => drivers.DevicesFor(device).Describe(settings.WatchdogTimeout),
+        };
+
     /// <summary>Loads a driver if the device in node.conf is missing, so that a restart can keep the resources
     /// running.</summary>
     public static Task LoadDriver(string nodeFile, WatchdogDrivers drivers, Action<string> log) =>
@@ -71,36 +87,48 @@ internal static class HostWatchdog
     /// <param name="settings">The node's settings.</param>
     /// <param name="boot">The ID of the current boot.</param>
     /// <param name="runsSomething">Returns true if any cluster resource may be active on this node.</param>
+    /// <param name="log">Receives a line that says which device resets the host, and when.</param>
     /// <exception cref="IOException">The device does not exist or is in use by another process.</exception>
     /// <exception cref="UnauthorizedAccessException">The daemon lacks permission to open the device.</exception>
-    public static NodeWatchdog? Of(NodeSettings settings, string boot, Func<Cib, bool> runsSomething)
+    public static NodeWatchdog? Of(
+        NodeSettings settings, string boot, Func<Cib, bool> runsSomething, Action<string> log)
     {
         if (settings.Watchdog is not { } device)
         {
             return null;
         }
 
-        var record = new WatchdogRecordFile(settings.WatchdogRecord, boot);
-        return NodeWatchdog.Open(Open, settings.WatchdogTimeout, record, runsSomething);
+        var (choice, timeout) = (WatchdogDrivers.OfHost.DevicesFor(device), settings.WatchdogTimeout);
+        var record = new WatchdogRecordFile(
+            settings.WatchdogRecord, boot, choice.Relied.Driver.WorstCase(timeout) - timeout);
+        var watchdog = NodeWatchdog.Open(OpenAll, choice.Relied, timeout, record, runsSomething);
+        log(choice.Describe(watchdog.Feeder.Timeout));
+        return watchdog;
 
-        (IWatchdog, TimeSpan) Open()
+        IWatchdog OpenAll()
         {
-            try
-            {
-                var open = WatchdogDevice.Open(device, settings.WatchdogTimeout, mayDisarm: record.Read() is null);
-                return (open, open.Timeout);
-            }
-            catch (IOException e)
-            {
-                const int deviceBusy = 16; // EBUSY; .NET reports the errno as the HResult.
-                throw new IOException(
-                    e is FileNotFoundException or DirectoryNotFoundException
-                        ? $"The watchdog device {device} does not exist. Run 'ha check --node' for the reason. Provide the device at every boot, or correct the 'watchdog' setting in node.conf."
-                        : e.HResult == deviceBusy
-                            ? $"The watchdog device {device} is in use by another process, such as sbd, watchdog or systemd (RuntimeWatchdogSec). Free the device, or set 'watchdog' in node.conf to another one."
-                        : $"{e.Message.TrimEnd('.')}. Correct the 'watchdog' or 'watchdog-timeout' setting in node.conf.",
-                    e);
-            }
+            var mayDisarm = record.Read() is null;
+            return choice.Substitute is not { Path: var second } ? Open(device, timeout, mayDisarm) : WatchdogPair.Open(
+                () => Open(second, timeout, mayDisarm), () => Open(device, timeout, mayDisarm), mayDisarm);
+        }
+    }
+
+    private static WatchdogDevice Open(string device, TimeSpan timeout, bool mayDisarm)
+    {
+        try
+        {
+            return WatchdogDevice.Open(device, timeout, mayDisarm);
+        }
+        catch (IOException e)
+        {
+            const int deviceBusy = 16; // EBUSY; .NET reports the errno as the HResult.
+            throw new IOException(
+                e is FileNotFoundException or DirectoryNotFoundException
+                    ? $"The watchdog device {device} does not exist. Run 'ha check --node' for the reason. Provide the device at every boot, or correct the 'watchdog' setting in node.conf."
+                    : e.HResult == deviceBusy
+                        ? $"The watchdog device {device} is in use by another process, such as sbd, watchdog or systemd (RuntimeWatchdogSec). Free the device, or set 'watchdog' in node.conf to another one."
+                    : $"{e.Message.TrimEnd('.')}. Correct the 'watchdog' or 'watchdog-timeout' setting in node.conf.",
+                e);
         }
     }
 }

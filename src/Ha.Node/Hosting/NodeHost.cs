@@ -114,7 +114,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         // The CIB lacks the stops that a node without quorum ran on its own, but the start record has them.
         _mayRunResources = cib => LeaveMachine.HasUnprobed(cib, settings.Name, _definitions)
             || (!_isAllStopped && LeaveMachine.Remaining(cib, settings.Name).Any(started.MayRun));
-        _watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources);
+        _watchdog = HostWatchdog.Of(settings, started.Boot, _mayRunResources, line => _log.Info(line));
         _store = new SqliteLogStore(Path.Combine(settings.StateDirectory, "log.db")) { Boot = started.Boot };
         _engine = settings.IsEmbedded ? null : new NeededUnit(EngineUnit, settings.RunDirectory);
         _link = EngineChoice.LinkOf(settings, this, Log);

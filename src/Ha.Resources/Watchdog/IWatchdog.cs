@@ -4,6 +4,9 @@ namespace Ha.Resources.Watchdog;
 /// watchdog device, and by fakes in tests.</summary>
 public interface IWatchdog : IDisposable
 {
+    /// <summary>The timeout that the driver has set. Some drivers support only certain values.</summary>
+    TimeSpan Timeout { get; }
+
     /// <summary>Feeds the watchdog, which restarts its timer.</summary>
     void Feed();
 
@@ -11,7 +14,7 @@ public interface IWatchdog : IDisposable
     /// <returns>False if the device keeps its timeout, because it does not support the new one.</returns>
     bool TrySetTimeout(TimeSpan timeout);
 
-    /// <summary>Disarms the watchdog. Without this call, the timer keeps running after the daemon exits and resets the
-    /// host.</summary>
+    /// <summary>Disarms the watchdog. Without this call, the timer starts anew when the daemon exits, and then
+    /// resets the host.</summary>
     void Disarm();
 }

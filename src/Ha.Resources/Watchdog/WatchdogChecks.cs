@@ -31,22 +31,37 @@ public static class WatchdogChecks
     /// <summary>The watchdog timeout between a daemon that restarts and its successor.</summary>
     public static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>How much longer the promise of a daemon that restarts is. Its successor has this long to rejoin. It is
-    /// twice <see cref="RestartTimeout"/>, because opening the device starts that timeout once more.</summary>
-    public static readonly TimeSpan RestartAllowance = 2 * RestartTimeout;
+    // The successor of a daemon that restarts has at least this long to rejoin.
+    private static readonly TimeSpan s_shortestAllowance = TimeSpan.FromMinutes(1);
 
-    /// <summary>True if a daemon that restarts may set <see cref="RestartTimeout"/> without breaking the promise that
-    /// is in force.</summary>
-    public static bool MayExtend(WatchdogView view) => view.Promise is not { } promise
-        || IsInTime(promise, view.SinceContact, RestartAllowance);
+    /// <summary>Returns how much longer the promise of a daemon that restarts is. It covers the later reset with
+    /// <see cref="RestartTimeout"/>.</summary>
+    public static TimeSpan RestartAllowance(WatchdogDriver driver, TimeSpan timeout) =>
+        driver.WorstCase(RestartTimeout) - driver.WorstCase(timeout) is var longer && longer > s_shortestAllowance
+            ? longer : s_shortestAllowance;
+
+    /// <summary>True if a daemon that restarts may set <see cref="RestartTimeout"/> and exit, because the promise that
+    /// is in force has room for the <see cref="RestartAllowance"/>.</summary>
+    public static bool MayExtend(WatchdogView view, WatchdogDriver driver, TimeSpan timeout) =>
+        view.Promise is not { } promise
+        || IsInTime(promise, view.SinceContact, driver.WorstCase(timeout) + RestartAllowance(driver, timeout));
+
+    /// <summary>True if a new daemon may open the device, which feeds it, without breaking its predecessor's
+    /// promise.</summary>
+    /// <remarks>The device keeps the predecessor's timeout if its driver rejects the new one.</remarks>
+    public static bool MayOpen(SavedWatchdogState? saved, FoundWatchdog device, TimeSpan timeout) => saved is null
+        || (IsInTime(saved.Promise, saved.SinceContact, device.Driver.WorstCase(timeout))
+            && IsInTime(saved.Promise, saved.SinceContact, device.Driver.Latest(device.ArmedTimeout ?? timeout)));
 
     /// <summary>True if the watchdog should be fed. A node that has lost quorum and could not stop its resources is
     /// reset, unless <c>no-quorum-policy</c> lets it continue. With watchdog fencing, feeding stops early enough that
     /// the reset happens before other nodes assume it has.</summary>
     /// <param name="timeout">The watchdog timeout. Without watchdog fencing, a node has this long to stop its
     /// resources, and is reset after the same time again.</param>
-    public static bool ShouldFeed(WatchdogView view, TimeSpan timeout) => view.Promise is { } promise
-        ? !view.IsBeingFenced && (!view.ResourcesMayBeRunning || IsInTime(promise, view.SinceContact, timeout))
+    /// <param name="worstCase">The longest time from this feed to the reset.</param>
+    public static bool ShouldFeed(WatchdogView view, TimeSpan timeout, TimeSpan worstCase) =>
+        view.Promise is { } promise
+        ? !view.IsBeingFenced && (!view.ResourcesMayBeRunning || IsInTime(promise, view.SinceContact, worstCase))
         : view.IsActive || !view.ResourcesMayBeRunning || view.NoQuorumPolicy switch
         {
             "freeze" or "ignore" or "demote" => true,
@@ -58,7 +73,7 @@ public static class WatchdogChecks
     /// assume that it has.</summary>
     /// <param name="promise">The time after the last confirmed contact at which other nodes assume the reset.</param>
     /// <param name="sinceContact">The time since a majority last confirmed contact with this node.</param>
-    /// <param name="timeout">The watchdog timeout.</param>
-    public static bool IsInTime(TimeSpan promise, TimeSpan sinceContact, TimeSpan timeout) =>
-        sinceContact + timeout + WatchdogPromise.Margin <= promise;
+    /// <param name="untilReset">The longest time from this feed to the reset.</param>
+    public static bool IsInTime(TimeSpan promise, TimeSpan sinceContact, TimeSpan untilReset) =>
+        sinceContact + untilReset + WatchdogPromise.Margin <= promise;
 }

@@ -8,22 +8,23 @@ namespace Ha.Resources.Watchdog;
 /// kernel's watchdog API (writing any byte feeds it, and writing "V" before closing disarms it).</summary>
 public sealed class WatchdogDevice : IWatchdog
 {
-    private const uint SetTimeout = 0xC0045706;
+    internal const uint SetTimeout = 0xC0045706, SetPretimeout = 0xC0045708, GetPretimeout = 0x80045709;
+
     private const int NotThisKindOfDevice = 25; // ENOTTY
     private const byte Alive = (byte)'.';
     private const byte MagicClose = (byte)'V';
 
     // A FileStream is used because RandomAccess rejects non-seekable files such as this device.
     private readonly FileStream _file;
-    private readonly TimeoutSetter _setTimeout;
+    private readonly Ioctl _ioctl;
 
-    private WatchdogDevice(SafeFileHandle file, TimeSpan timeout, TimeoutSetter setTimeout) =>
-        (_file, Timeout, _setTimeout) = (new FileStream(file, FileAccess.Write, bufferSize: 0), timeout, setTimeout);
+    private WatchdogDevice(SafeFileHandle file, Ioctl ioctl) =>
+        (_file, _ioctl) = (new FileStream(file, FileAccess.Write, bufferSize: 0), ioctl);
 
-    // Returns the errno, or 0 and the timeout that the driver chose.
-    internal delegate (int Error, int Seconds) TimeoutSetter(SafeFileHandle file, int seconds);
+    // Returns the errno, or 0 and the driver's answer.
+    internal delegate (int Error, int Seconds) Ioctl(SafeFileHandle file, uint request, int seconds);
 
-    /// <summary>The timeout that the driver actually set. Some drivers support only certain values.</summary>
+    /// <inheritdoc/>
     public TimeSpan Timeout { get; private set; }
 
     /// <summary>Opens the device, which starts its timer.</summary>
@@ -31,35 +32,47 @@ public sealed class WatchdogDevice : IWatchdog
     /// <param name="timeout">The timeout, which is rounded up to whole seconds and is at least 1 s.</param>
     /// <param name="mayDisarm">False if other nodes rely on this watchdog, so it must stay armed after a
     /// failure.</param>
-    /// <exception cref="IOException">The device does not exist, is in use, or does not support the timeout.</exception>
+    /// <exception cref="IOException">The device does not exist, is in use, does not support the timeout, or keeps a
+    /// pretimeout.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission to open the device was denied.</exception>
     public static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm = true) =>
-        Open(path, timeout, mayDisarm, static (file, seconds) =>
-            (Libc.ioctl(file, SetTimeout, ref seconds) == 0 ? 0 : Marshal.GetLastPInvokeError(), seconds));
+        Open(path, timeout, mayDisarm, static (file, request, seconds) =>
+            (Libc.ioctl(file, request, ref seconds) == 0 ? 0 : Marshal.GetLastPInvokeError(), seconds));
 
-    internal static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm, TimeoutSetter setTimeout)
+    internal static WatchdogDevice Open(string path, TimeSpan timeout, bool mayDisarm, Ioctl ioctl)
     {
-        var file = File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
-        var (error, seconds) = setTimeout(file, (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds)));
-        if (error != 0)
+        var device = new WatchdogDevice(
+            File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite), ioctl);
+
+        // A pretimeout can panic the host that long before the timeout: hpwdt's does, and is 9 s by default. Drivers
+        // without one reject the request, so only the value that is read back counts.
+        device.Request(SetPretimeout, 0);
+        var (error, seconds) = device.Request(SetTimeout, (int)Math.Max(1, Math.Ceiling(timeout.TotalSeconds)));
+        var pretimeout = device.Request(GetPretimeout, 0) is (0, var kept) ? kept : 0;
+        if (error == 0 && pretimeout == 0)
         {
-            using var refused = new WatchdogDevice(file, timeout, setTimeout);
+            device.Timeout = TimeSpan.FromSeconds(seconds);
+            return device;
+        }
+
+        using (device)
+        {
             if (error == NotThisKindOfDevice)
             {
                 throw new IOException($"{path} is not a watchdog device");
             }
 
-            // Opening the device has armed it with the driver's default timeout.
+            // Opening the device has armed it.
             if (mayDisarm)
             {
-                refused.Disarm();
+                device.Disarm();
             }
 
-            throw new IOException($"The driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s ({Marshal.GetPInvokeErrorMessage(error)}). "
-                + "See the driver's documentation for the timeouts that it supports");
+            throw new IOException(error == 0
+                ? $"The driver of {path} keeps a pretimeout of {pretimeout} s, which could stop this host although the watchdog is fed in time. See the driver's documentation for how to turn that off"
+                : $"The driver of {path} does not accept a watchdog-timeout of {timeout.TotalSeconds:0} s ({Marshal.GetPInvokeErrorMessage(error)}). "
+                    + "See the driver's documentation for the timeouts that it supports");
         }
-
-        return new WatchdogDevice(file, TimeSpan.FromSeconds(seconds), setTimeout);
     }
 
     /// <inheritdoc/>
@@ -68,7 +81,7 @@ public sealed class WatchdogDevice : IWatchdog
     /// <inheritdoc/>
     public bool TrySetTimeout(TimeSpan timeout)
     {
-        var (error, seconds) = _setTimeout(_file.SafeFileHandle, (int)timeout.TotalSeconds);
+        var (error, seconds) = Request(SetTimeout, (int)timeout.TotalSeconds);
         if (error != 0)
         {
             return false;
@@ -77,7 +90,7 @@ public sealed class WatchdogDevice : IWatchdog
         // A driver that rounds up would reset the host later than the caller allows.
         if (seconds > timeout.TotalSeconds)
         {
-            _setTimeout(_file.SafeFileHandle, (int)Timeout.TotalSeconds);
+            Request(SetTimeout, (int)Timeout.TotalSeconds);
             return false;
         }
 
@@ -90,4 +103,7 @@ public sealed class WatchdogDevice : IWatchdog
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
+
+    private (int Error, int Seconds) Request(uint request, int seconds) =>
+        _ioctl(_file.SafeFileHandle, request, seconds);
 }

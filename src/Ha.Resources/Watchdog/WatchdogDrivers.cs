@@ -1,3 +1,4 @@
+using System.Globalization;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
 using Ha.Resources.Linux.Processes;
@@ -19,6 +20,8 @@ internal sealed class WatchdogDrivers(
     // A program opens its watchdog early.
     private const int MaxDescriptors = 128;
 
+    private const string Class = "/sys/class/watchdog";
+
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
     private static readonly string[] s_programs = ["/usr/sbin/modprobe", "/sbin/modprobe"];
@@ -30,32 +33,54 @@ internal sealed class WatchdogDrivers(
 
     private string? Program => s_programs.FirstOrDefault(Exists);
 
-    /// <summary>Returns how a device can be provided. It changes nothing.</summary>
-    public DriverChoice ChoiceFor(string device) =>
-        Exists(device) ? new([]) : WatchdogDriverRules.Choose(device, ReadHost());
+    /// <summary>Returns the devices that the daemon would feed now.</summary>
+    public WatchdogChoice DevicesFor(string device)
+    {
+        var host = ReadHost();
+        var configured = Inspect(device, host);
 
-    /// <summary>Loads drivers until a missing device exists. The caller finds out whether it does.</summary>
+        // An armed device comes first, because the previous daemon has left it so.
+        return new(configured, configured.Doubt.Length == 0 ? null : Names(Class).Order(StringComparer.Ordinal)
+            .Select(name => Inspect($"/dev/{name}", host)).OrderBy(one => one.ArmedTimeout is null)
+            .FirstOrDefault(one => one.Doubt.Length == 0 && Exists(one.Path) && OtherUserOf(one.Path) is null));
+    }
+
+    /// <summary>Returns how a device that resets the host can be provided. It changes nothing.</summary>
+    public DriverChoice ChoiceFor(string device) =>
+        !Exists(device) ? WatchdogDriverRules.Choose(device, WithModules(ReadHost()))
+        : DevicesFor(device).Relied.Doubt is [_, ..] doubt
+            ? new(WatchdogDriverRules.Substitutes(WithModules(ReadHost()))) { Doubt = doubt } : new([]);
+
+    /// <summary>Loads drivers until the device exists, and it or another one resets the host. The caller finds out
+    /// whether that has succeeded.</summary>
     /// <param name="device">The configured device; null for none.</param>
     /// <param name="log">Receives one line for each module that was tried.</param>
     public async Task Load(string? device, Action<string> log)
     {
-        foreach (var module in device is null ? [] : ChoiceFor(device).Modules)
+        if (device is null)
+        {
+            return;
+        }
+
+        bool IsProvided() => Exists(device) && DevicesFor(device).Relied.Doubt.Length == 0;
+        var choice = ChoiceFor(device);
+        foreach (var module in choice.Modules)
         {
             var error = await modprobe(Program!, module);
-            for (var poll = 0; poll < MaxPolls && error.Length == 0 && !Exists(device!); poll++)
+            for (var poll = 0; poll < MaxPolls && error.Length == 0 && !IsProvided(); poll++)
             {
                 await pause(s_poll);
             }
 
-            if (Exists(device!))
+            if (IsProvided())
             {
-                log($"Loaded the watchdog driver {module}, because {device} did not exist."
-                    + (module == WatchdogDriverRules.Softdog ? " It cannot reset a host whose kernel hangs." : ""));
+                log($"Loaded the watchdog driver {module}, because {device} {(choice.Doubt.Length > 0 ? "may not reset this host" : "did not exist")}."
+                    + (module == WatchdogDriver.Softdog.Name ? " It cannot reset a host whose kernel hangs." : ""));
                 return;
             }
 
-            log(error.Length > 0
-                ? $"Cannot load the watchdog driver {module} ({SafeText.Of(error.Trim())})."
+            log(error.Length > 0 ? $"Cannot load the watchdog driver {module} ({SafeText.Of(error.Trim())})."
+                : Exists(device) ? $"The watchdog driver {module} has created no device that is sure to reset this host."
                 : $"The watchdog driver {module} has not created {device}. The firmware may have disabled its hardware.");
         }
     }
@@ -98,14 +123,44 @@ internal sealed class WatchdogDrivers(
         }
     }
 
-    private WatchdogHost ReadHost()
+    // The first driver of the kernel's watchdog core also gets /dev/watchdog, unless the IPMI driver has taken that.
+    // The core then leaves out number 0.
+    private FoundWatchdog Inspect(string device, WatchdogHost host)
     {
-        var (known, modules) = (WatchdogDriverRules.Known, $"/lib/modules/{Read("/proc/sys/kernel/osrelease")}");
+        var file = OrElse(() => File.ResolveLinkTarget(root + device, true)?.FullName[root.Length..], null) ?? device;
+        var isFirst = file == WatchdogDriverRules.FirstDevice;
+        var entry = $"{Class}/{(isFirst ? "watchdog0" : Path.GetFileName(file))}";
+        var driver = isFirst && host.IpmiAction.Length > 0 && !Directory.Exists(root + entry) ? WatchdogDriver.Ipmi
+            : WatchdogDriver.Of(Read($"{entry}/identity"), Path.GetFileName(LinkTarget($"{entry}/device/driver")) ?? "");
+        var invariant = CultureInfo.InvariantCulture;
+        return new(device, driver)
+        {
+            Doubt = WatchdogDriverRules.DoubtAbout(driver, host) is [_, ..] doubt ? doubt
+                : Read($"{entry}/options") is ['0', 'x', .. var hex] && int.TryParse(hex, NumberStyles.HexNumber, invariant, out var options)
+                    ? WatchdogDriverRules.DoubtAbout(options, Read($"{entry}/nowayout") == "1") : "",
+            ArmedTimeout = Read($"{entry}/state") == "active" && int.TryParse(Read($"{entry}/timeout"), invariant, out var seconds)
+                ? TimeSpan.FromSeconds(seconds) : null,
+        };
+    }
+
+    // These lists are long, and most starts need no module.
+    private WatchdogHost WithModules(WatchdogHost host)
+    {
+        var known = WatchdogDriver.Loadable.Select(driver => driver.Name).ToList();
+        var modules = $"/lib/modules/{Read("/proc/sys/kernel/osrelease")}";
 
         // A line of modules.dep starts with a path such as "kernel/drivers/watchdog/softdog.ko.xz:".
         var installed = Lines($"{modules}/modules.dep")
             .Select(line => Path.GetFileName(line.Split(':')[0]).Split('.')[0].Replace('-', '_'));
+        return host with
+        {
+            Unloaded = [.. known.Intersect(installed).Where(name => !Directory.Exists($"{root}/sys/module/{name}"))],
+            Aliases = [.. Lines($"{modules}/modules.alias").Where(line => known.Contains(line.Split(' ')[^1]))],
+        };
+    }
 
+    private WatchdogHost ReadHost()
+    {
         // A file hides those with the same name in later directories.
         var settings = s_settings.SelectMany(top => Names($"{top}/modprobe.d"), (top, name) => (Top: top, Name: name))
             .Where(one => one.Name.EndsWith(".conf", StringComparison.Ordinal)).DistinctBy(one => one.Name);
@@ -115,11 +170,10 @@ internal sealed class WatchdogDrivers(
                     ? "a container must not load a driver into its host's kernel"
                 : Read("/proc/sys/kernel/modules_disabled") == "1" ? "kernel.modules_disabled forbids loading a driver"
                 : Program is null ? "modprobe, from the package kmod, is not installed" : "",
-            Unloaded = [.. known.Intersect(installed).Where(name => !Directory.Exists($"{root}/sys/module/{name}"))],
-            Aliases = [.. Lines($"{modules}/modules.alias").Where(line => known.Contains(line.Split(' ')[^1]))],
             Devices = [.. s_buses.SelectMany(
                 bus => Names($"/sys/bus/{bus}/devices"), (bus, name) => Read($"/sys/bus/{bus}/devices/{name}/modalias"))],
             HasBmc = Names("/sys/class/ipmi").Count > 0,
+            IpmiAction = Read("/sys/module/ipmi_watchdog/parameters/action"),
             ModprobeLines = [.. settings.SelectMany(one => Lines($"{one.Top}/modprobe.d/{one.Name}"))],
             CommandLine = Read("/proc/cmdline"),
         };

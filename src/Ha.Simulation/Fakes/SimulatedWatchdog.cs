@@ -7,27 +7,33 @@ namespace Ha.Simulation.Fakes;
 /// loses power.</summary>
 /// <param name="scheduler">The simulation's event loop.</param>
 /// <param name="timeout">The watchdog timeout.</param>
+/// <param name="delayOf">Returns the time from a feed to the reset, for a timeout.</param>
 /// <param name="reboot">Reboots the host.</param>
-internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan timeout, Action reboot)
+internal sealed class SimulatedWatchdog(
+    SimulatedScheduler scheduler, TimeSpan timeout, Func<TimeSpan, TimeSpan> delayOf, Action reboot)
     : IWatchdog, IWatchdogRecord
 {
     private (TimeSpan Promise, TimeSpan HeardAt)? _record;
     private int _feedCount;
     private TimeSpan? _changedTimeout;
+    private bool _isOpenAndArmed;
+
+    /// <inheritdoc/>
+    public TimeSpan Timeout => _changedTimeout ?? timeout;
 
     /// <summary>Opens the device, which starts the countdown.</summary>
-    public (IWatchdog Device, TimeSpan Timeout) Open()
+    public IWatchdog Open()
     {
-        _changedTimeout = null;
+        (_changedTimeout, _isOpenAndArmed) = (null, true);
         Feed();
-        return (this, timeout);
+        return this;
     }
 
     /// <inheritdoc/>
     public void Feed()
     {
         var feedNumber = ++_feedCount;
-        scheduler.After(_changedTimeout ?? timeout, () =>
+        scheduler.After(delayOf(Timeout), () =>
         {
             if (feedNumber == _feedCount)
             {
@@ -45,10 +51,10 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
     }
 
     /// <inheritdoc/>
-    public void Disarm() => _feedCount++;
+    public void Disarm() => (_feedCount, _isOpenAndArmed) = (_feedCount + 1, false);
 
     /// <summary>Cancels the countdown and erases the saved watchdog state.</summary>
-    public void LosePower() => (_feedCount, _record) = (_feedCount + 1, null);
+    public void LosePower() => (_feedCount, _isOpenAndArmed, _record) = (_feedCount + 1, false, null);
 
     /// <inheritdoc/>
     public SavedWatchdogState? Read() => _record is { } left
@@ -61,9 +67,13 @@ internal sealed class SimulatedWatchdog(SimulatedScheduler scheduler, TimeSpan t
         return true;
     }
 
-    /// <inheritdoc/>
+    /// <summary>Closes the device. As in Linux, that feeds it once more unless it is disarmed.</summary>
     public void Dispose()
     {
-        // Closing the device does not stop the countdown.
+        if (_isOpenAndArmed)
+        {
+            _isOpenAndArmed = false;
+            Feed();
+        }
     }
 }

@@ -13,6 +13,10 @@ public sealed class WatchdogDriverTests : IDisposable
     private const string Device = "/dev/watchdog";
     private const string Esb = "/sys/bus/pci/devices/0000:00:04.0/modalias=pci:v00008086d000025ABsv00001AF4sd00001100bc08sc80i00";
     private const string Tco = "/sys/bus/platform/devices/iTCO_wdt.1.auto/modalias=platform:iTCO_wdt";
+    private const string Qemu = "/sys/bus/pci/devices/0000:00:1f.0/modalias=pci:v00008086d00002918sv00001AF4sd00001100bc06sc01i00";
+    private const string First = "/sys/class/watchdog/watchdog0/", Second = "/sys/class/watchdog/watchdog1/";
+    private const string IpmiAction = "/sys/module/ipmi_watchdog/parameters/action=";
+    private const string NoSoftdog = "/etc/modprobe.d/no.conf=install softdog /bin/false";
     private const string Bmc = "/sys/class/ipmi/ipmi0/dev=240:0";
 
     private readonly string _root = Directory.CreateTempSubdirectory("ha-watchdog").FullName;
@@ -47,7 +51,10 @@ public sealed class WatchdogDriverTests : IDisposable
     [Theory]
     [InlineData("softdog")]
     [InlineData("i6300esb softdog", Esb)]
-    [InlineData("i6300esb iTCO_wdt ipmi_watchdog softdog", Bmc, Tco, Esb)]
+    [InlineData("iTCO_wdt ipmi_watchdog softdog", Bmc, Tco)]
+    [InlineData("i6300esb ipmi_watchdog softdog iTCO_wdt", Bmc, Tco, Esb)]
+    [InlineData("softdog iTCO_wdt", Tco, Qemu)]
+    [InlineData("softdog ipmi_watchdog", Bmc, "/etc/modprobe.d/bmc.conf=options ipmi-watchdog timeout=9 action=none")]
     [InlineData("softdog", "/sys/bus/platform/devices/mei/modalias=platform:mei")]
     [InlineData("softdog", Tco, "/sys/module/iTCO_wdt/refcnt=0")]
     [InlineData("softdog", Tco, "/etc/modprobe.d/no.conf=install iTCO_wdt /bin/false")]
@@ -97,11 +104,11 @@ public sealed class WatchdogDriverTests : IDisposable
     [Fact]
     public async Task The_next_driver_is_tried_if_one_fails_or_creates_no_device()
     {
-        Write(Esb, Tco);
-        _onLoad = module => module switch { "i6300esb" => "No such device\n", "iTCO_wdt" => "", _ => CreateDevice() };
+        Write(Tco, Bmc);
+        _onLoad = module => module switch { "iTCO_wdt" => "No such device\n", "ipmi_watchdog" => "", _ => CreateDevice() };
         await _drivers.Load(Device, _log.Add);
         Assert.Matches(
-            @"^Cannot load .* i6300esb \(No such device\).\n.* iTCO_wdt has not created .*\nLoaded .* softdog, .* kernel hangs.$",
+            @"^Cannot load .* iTCO_wdt \(No such device\).\n.* ipmi_watchdog has not created .*\nLoaded .* softdog, .* kernel hangs.$",
             string.Join('\n', _log));
     }
 
@@ -112,6 +119,63 @@ public sealed class WatchdogDriverTests : IDisposable
         (_onLoad, _onPause) = (_ => "", () => CreateDevice());
         await _drivers.Load(Device, _log.Add);
         Assert.Equal(["iTCO_wdt"], _loaded);
+    }
+
+    [Theory]
+    [InlineData("QEMU", First + "identity=iTCO_wdt", Qemu)]
+    [InlineData("only sends an event", First + "identity=iamt_wdt")]
+    [InlineData("action=none", IpmiAction + "none")]
+    [InlineData("when the daemon crashes", First + "identity=other", First + "options=0x8080")]
+    public async Task Softdog_is_loaded_beside_a_device_that_may_not_reset(string reason, params string[] files)
+    {
+        Write([.. files, $"{Device}="]);
+        Assert.Empty(Check());
+        Assert.Matches($"{reason}.* It tries softdog.$", Describe());
+        _onLoad = _ =>
+        {
+            Write($"{Device}1=", Second + "identity=Software Watchdog\n", Second + "options=0x8180\n");
+            return "";
+        };
+        await _drivers.Load(Device, _log.Add);
+        await _drivers.Load(Device, _log.Add);
+        Assert.Equal(["softdog"], _loaded);
+        Assert.Matches($@"{reason}.* relies on /dev/watchdog1 \(softdog\), which resets it within 20s", Describe());
+    }
+
+    [Theory]
+    [InlineData(@"^This node relies on /dev/watchdog \(iTCO_wdt\).* 42s", First + "identity=iTCO_wdt")]
+    [InlineData(@"^This node relies on /dev/watchdog \(ipmi_watchdog\).* 21s", IpmiAction + "reset")]
+    [InlineData(@"^This node relies on /dev/watchdog \(an unknown driver\).* 40s")]
+    [InlineData("^This node relies on", First + "options=0x8080", First + "nowayout=1")]
+    [InlineData(@"/dev/watchdog1 \(i6300esb\)", First + "identity=iTCO_wdt", Esb, Device + "1=", Second + "identity=i6300ESB timer")]
+    [InlineData("tries i6300esb, then softdog", First + "identity=iTCO_wdt", Esb)]
+    [InlineData("has no watchdog fencing", First + "identity=iTCO_wdt", Qemu, NoSoftdog)]
+    [InlineData("has no watchdog fencing", First + "identity=iTCO_wdt", Qemu, "/.dockerenv=")]
+    [InlineData("soft_noboot.* no watchdog fencing", First + "identity=Software Watchdog", "/proc/cmdline=softdog.soft_noboot=1")]
+    public void The_check_says_which_device_the_node_relies_on(string expected, params string[] files)
+    {
+        Write([.. files, $"{Device}="]);
+        Assert.Matches(expected, Describe());
+    }
+
+    [Fact]
+    public void A_substitute_is_never_another_programs_and_stays_the_same_over_a_restart()
+    {
+        Write(Qemu, $"{Device}=", $"{Device}1=", $"{Device}2=", First + "identity=iTCO_wdt", Second + "identity=i6300ESB timer");
+        Write("/sys/class/watchdog/watchdog2/state=active", "/sys/class/watchdog/watchdog2/timeout=30");
+        Assert.Equal($"{Device}2", _drivers.DevicesFor(Device).Relied.Path);
+        Write("/proc/7/comm=sbd\n", "/proc/7/fd/0=");
+        File.CreateSymbolicLink($"{_root}/proc/7/fd/9", $"{Device}2");
+        Assert.Equal($"{Device}1", _drivers.DevicesFor(Device).Relied.Path);
+    }
+
+    [Fact]
+    public void A_driver_is_recognized_through_a_link_and_without_its_identity()
+    {
+        Write($"{Device}1=", Second + "device/modalias=");
+        File.CreateSymbolicLink($"{_root}/dev/reset", "watchdog1");
+        File.CreateSymbolicLink($"{_root}{Second}device/driver", "../../bus/platform/drivers/iTCO_wdt");
+        Assert.Equal(WatchdogDriver.Tco, _drivers.DevicesFor("/dev/reset").Relied.Driver);
     }
 
     [Fact]
@@ -153,6 +217,8 @@ public sealed class WatchdogDriverTests : IDisposable
 
     private IReadOnlyList<Diagnostic> Check() =>
         HostWatchdog.CheckDevice(new NodeSettings { Watchdog = Device }, "node.conf", _drivers);
+
+    private string Describe() => HostWatchdog.Describe(new NodeSettings { Watchdog = Device }, _drivers);
 
     private Task<string> Modprobe(string program, string module)
     {

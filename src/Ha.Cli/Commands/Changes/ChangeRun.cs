@@ -133,7 +133,7 @@ internal static class ChangeRun
 
         await WatchdogSuspension.Await(call, client, cib, change, cancel);
         return await Report(
-            call, reply, WaitOf(call, parsed, flags, mustWait) + CheckTime(parsed, flags, cib, change),
+            call, reply, WaitOf(call, parsed, flags, mustWait) + ExtraTime(parsed, flags, cib, change),
             idle => OutcomeView.Failures(change, cib, idle, now), cancel);
     }
 
@@ -142,11 +142,16 @@ internal static class ChangeRun
         mustWait || ((parsed.GetResult(flags.Wait) is not null || call.Interactive) && !parsed.GetValue(flags.NoWait))
             ? Arguments.Duration(parsed.GetValue(flags.Wait)) ?? s_defaultWait : null;
 
-    // A start whose check does not pass takes its whole timeout, and the command should see how that ends.
-    private static TimeSpan CheckTime(ParseResult parsed, ChangeFlags flags, Cib cib, CibChange change) =>
-        Arguments.Duration(parsed.GetValue(flags.Wait)) is not null
-        || CheckAttributes.Of((change as CibChange.SetConfiguration)?.Configuration ?? cib.Configuration).IsEmpty
-            ? TimeSpan.Zero : s_defaultWait * 4;
+    // A start whose check does not pass takes its whole timeout, and the command should see how that ends. The same
+    // holds for watchdog fencing, which takes the target's promised time.
+    private static TimeSpan ExtraTime(ParseResult parsed, ChangeFlags flags, Cib cib, CibChange change)
+    {
+        var checks = CheckAttributes.Of((change as CibChange.SetConfiguration)?.Configuration ?? cib.Configuration);
+        var promise = change is CibChange.RequestFencing { Record.Target: var target }
+            ? WatchdogPromise.Of(cib.Status.Find(target)) : null;
+        return Arguments.Duration(parsed.GetValue(flags.Wait)) is not null ? TimeSpan.Zero
+            : (checks.IsEmpty ? TimeSpan.Zero : s_defaultWait * 4) + promise.GetValueOrDefault();
+    }
 
     private static int ExitCodeOfFailure(CibReply state, CibChange change, ChangeReply reply) => change switch
     {
