@@ -48,6 +48,36 @@ public sealed class ClusterTestTests
         Assert.Equal(("definition fencing", "fencing"), (ChangesOf(scene, "web"), ChangesOf(scene, "mail")));
     }
 
+    [Theory]
+    [InlineData(3, "", true, "")]
+    [InlineData(3, "fencing.power.agent = fence_lab", true, "")]
+    [InlineData(2, "cluster.properties.witness-store = \"https://store.invalid/bucket\"", true, "")]
+    [InlineData(3, "", false, "n1 n2 n3")]
+    [InlineData(3, "fencing.power.agent = fence_lab", false, "n1 n2 n3")]
+    public void Watchdog_fencing_is_unproven_until_the_watchdog_has_reset_each_host(
+        int nodes, string more, bool resets, string unproven)
+    {
+        using var scene = new Scene(
+            nodes, isEmbedded: true, lostAfter: LostAfterOption.Default, hasProcedures: true, hasStore: nodes == 2,
+            watchdog: TimeSpan.FromSeconds(10), prepare: cluster =>
+            {
+                cluster.WaitsForOwnFencing = true;
+                cluster.WatchdogDelay = resets ? null : _ => TimeSpan.FromDays(1);
+                cluster.Hosts.ToList().ForEach(host => host.Reports =
+                    [.. host.Reports, new Actors.Reports.ReportSource.Known(WatchdogProof.DriverAttribute, _ => "softdog")]);
+            });
+        scene.Apply($"cluster.properties.fencing-watchdog-timeout = 20s\n{more}\n{Services}");
+        PublishLevels(scene.Cluster, 0);
+        scene.Stays(() => true, seconds: 60);
+        Assert.Equal(("HEALTHY", nodes), (Status(scene).State, Unproven().Count()));
+        Assert.Equal(resets ? TestRun.Passed : TestRun.Failed, RunToEnd(scene, new TestOptions(Only: "web")).Verdict);
+        scene.Stays(() => true, seconds: 10);
+        Assert.Equal(unproven, string.Join(' ', Unproven()));
+
+        IEnumerable<string> Unproven() =>
+            Status(scene).Conditions!.Where(one => one.Code == "watchdog-unproven").Select(one => one.Subject);
+    }
+
     [Fact]
     public void Each_level_is_used_by_itself()
     {

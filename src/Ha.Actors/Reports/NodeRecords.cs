@@ -35,6 +35,7 @@ public static class NodeRecords
         .. OfEveryNode("the web UI", Certificate),
         .. OfEveryNode("'ha node patch'", WitnessRules.PatchRequestAttribute),
         .. OfEveryNode("fencing", SbdReport.Attribute),
+        .. RecordKind.Attributes("fencing", WatchdogProof.DriverAttribute),
         .. RecordKind.Attributes("the daemon", Takeover, ClusterTimeZone.Attribute),
         .. RecordKind.Attributes("the daemon", ThirdPartyReport.Attribute, HolderFinding.Attribute),
         .. RecordKind.Attributes("the daemon", DoubleRun.Attribute, PacketLossReport.Attribute),

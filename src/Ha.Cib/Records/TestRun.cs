@@ -96,4 +96,5 @@ public sealed record TestRun(
     RespectRequiredConstructorParameters = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(TestRun))]
 [JsonSerializable(typeof(List<FailoverProof>), TypeInfoPropertyName = "Proofs")]
+[JsonSerializable(typeof(List<WatchdogProof>), TypeInfoPropertyName = "Watchdogs")]
 internal sealed partial class TestRunJson : JsonSerializerContext;

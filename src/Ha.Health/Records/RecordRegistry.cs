@@ -77,6 +77,10 @@ internal static class RecordRegistry
         {
             IsReadable = text => FailoverProof.Parse(text) is not null,
         },
+        Option(WatchdogProof.Option, "'ha test cluster'", Permanent) with
+        {
+            IsReadable = text => WatchdogProof.Parse(text) is not null,
+        },
         Option(AdminEpoch.Option, "'ha takeover'", Permanent) with
         {
             IsReadable = text => AdminEpoch.Parse(text) is not null,

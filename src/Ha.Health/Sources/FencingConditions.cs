@@ -16,6 +16,10 @@ internal static class FencingConditions
         "watchdog-missing", Severity.Warning, "A node has neither a fence device nor a working watchdog.",
         "Run `ha check` on that node.");
 
+    public static readonly ConditionKind UnprovenWatchdog = new(
+        "watchdog-unproven", Severity.Info, "The cluster relies on a watchdog that has not been seen to reset its host.",
+        "Run `ha test cluster`.");
+
     public static readonly ConditionKind NoDevice = new(
         "fence-device-missing", Severity.Warning, "No device can fence a node.",
         "Add the node to a device's targets.");
@@ -59,6 +63,7 @@ internal static class FencingConditions
                node.Name,
                $"{node.Name} cannot be fenced. It has no fence device and has not reported a working watchdog. If it fails, no resource fails over until you confirm that it is powered off.",
                $"ha check  (on {node.Name})"),
+        .. Unproven(input.Cib),
         .. Uncovered(input.Cib),
         .. from record in WrongDevice.AllOf(input.Cib.Configuration)
            where input.Cib.Configuration.IsFencingEnabled && WrongDeviceRules.IsCurrent(input.Cib.Configuration, record)
@@ -92,6 +97,17 @@ internal static class FencingConditions
         && (!StoreWitness.IsOn(cib.Configuration) || StoreInUse.Of(cib.Configuration) is not null)
         && cib.Status.Find(node) is { Join: "member" } state && WatchdogPromise.Of(state) is null
         && FencingDevices.Attempts(cib.Configuration, node).All(devices => devices.Any(FencingDevices.IsWatchdog));
+
+    // A node that is down has no attributes, so it is named only while it runs.
+    private static IEnumerable<Condition> Unproven(Cib cib) =>
+        from state in WatchdogPromise.IsUsable(cib.Configuration) ? cib.Status.Nodes : []
+        let driver = WatchdogProof.DriverOf(state)
+        where driver is not null && WatchdogPromise.Of(state) is not null && !WatchdogProof.Covers(cib, state)
+            && FencingDevices.Attempts(cib.Configuration, state.Name).Any(level => level.Any(FencingDevices.IsWatchdog))
+        select UnprovenWatchdog.Of(
+            state.Name,
+            $"Watchdog fencing of {state.Name} is unproven, because its watchdog ({driver}) has not been seen to reset it. If that does not work, a service can run twice.",
+            "ha test cluster");
 
     private static Condition OfWrongDevice(Configuration configuration, WrongDevice record)
     {

@@ -4,6 +4,7 @@ using Ha.Actors.Reports;
 using Ha.Engine;
 using Ha.Health.Records;
 using Ha.Health.Sources;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Node.Takeover;
 using Ha.Node.Web;
@@ -28,6 +29,9 @@ internal sealed partial class NodeHost
         new ReportSource.Known(
             FailingAlerts.Attribute, view => FailingAlerts.TextOf(_deliveries.Failing(view.Cib.Configuration.Alerts))),
         new ReportSource.Known(WebRecords.UrlAttribute, _ => _webUrl),
+        new ReportSource.Known(WatchdogProof.DriverAttribute, view =>
+            WatchdogPromise.IsUsable(view.Cib.Configuration) && !Witnesses.Contains(view.Cib.Configuration, view.Self)
+                ? _watchdog?.Feeder.Driver.Name : null),
         RotationSource() with { Interval = s_reportInterval },
         ClockSource() with { Interval = s_reportInterval },
         PacemakerSource() with { Interval = PacemakerCheck.Interval },

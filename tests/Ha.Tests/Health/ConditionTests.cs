@@ -39,6 +39,14 @@ public sealed class ConditionTests
             world => world.Do("pass 600")),
         ["fencing-failed/n3"] = new(FailFencing, world => world.Do("confirm-off n3")),
         ["watchdog-missing/n3"] = File("fencing.power.targets = [n1, n2], cluster.properties.fencing-watchdog-timeout = 30s"),
+        ["watchdog-unproven/n3"] = new(
+            world =>
+            {
+                world.Configure("cluster.properties.fencing-watchdog-timeout = 30s");
+                world.Apply(WatchdogProof.AfterReset(world.Cib, "n3", "softdog", world.Now));
+                world.Do($"transient n3 {WatchdogPromise.Attribute} 36000; transient n3 {WatchdogProof.DriverAttribute} hpwdt");
+            },
+            world => world.Apply(WatchdogProof.AfterReset(world.Cib, "n3", "hpwdt", world.Now))),
         ["witness-store-failed/n2"] = Store("timeout"),
         ["witness-store-not-ready"] = Store(StoreReport.Pass(0)),
         ["fence-device-missing"] = Commands("meta power target-role Stopped", "meta power target-role -"),

@@ -120,7 +120,7 @@ internal static class TestPlan
         var usable = FencingDevices.Attempts(cib.Configuration, node);
         foreach (var level in FencingDevices.ConfiguredAttempts(cib.Configuration, node))
         {
-            var devices = string.Join('+', level.Select(device => device.Id));
+            var devices = DevicesOf(level);
             if (usable.Contains(level) && level.Any(Reboots))
             {
                 steps.Add(new TestStep(TestStep.Fence, node, Devices: devices));
@@ -134,6 +134,13 @@ internal static class TestPlan
 
         return steps;
     }
+
+    /// <summary>True if only the node's own watchdog can reset it in this step.</summary>
+    public static bool TestsWatchdog(Cib cib, TestStep step) => step.Kind == TestStep.Fence
+        && FencingDevices.ConfiguredAttempts(cib.Configuration, step.Node).Any(level =>
+            DevicesOf(level) == step.Devices && level.Where(Reboots).All(FencingDevices.IsWatchdog));
+
+    private static string DevicesOf(ValueList<Primitive> level) => string.Join('+', level.Select(device => device.Id));
 
     private static bool Reboots(Primitive device) => !StorageFencing.IsDevice(device)
         && device.Agent!.Type is not "fence_kdump" && !StorageFencing.FabricAgents.Contains(device.Agent.Type)

@@ -22,6 +22,9 @@ internal sealed class TestState(Procedure procedure)
     /// <summary>Set when the services are back after a failed step, so that the observer stops its clients.</summary>
     public const string IsMeasuring = "measuring";
 
+    /// <summary>The driver of the watchdog that the step tests; empty if something else resets the host.</summary>
+    public const string Watchdog = "watchdog";
+
     /// <summary>Lists of services: those under test, those whose node was fenced, and those sent home.</summary>
     public const string Services = "services", FailedOver = "failed-over", Restored = "restored";
 

@@ -104,8 +104,10 @@ internal static class TestSteps
 
         var observer = state.Run.Hosts.Select(host => host.Node)
             .FirstOrDefault(node => node != step.Node && DaemonOf(input.Cib, node).Length > 0);
+        var driver = TestPlan.TestsWatchdog(input.Cib, step)
+            ? WatchdogProof.DriverOf(input.Cib.Status.Find(step.Node)) : null;
         var begun = services.Aggregate(
-            state.Begin(step, input.Cib, input.Now).With(Observer, observer ?? ""),
+            state.Begin(step, input.Cib, input.Now).With(Observer, observer ?? "").With(Watchdog, driver ?? ""),
             (record, id) => record.With(Holder + id, TestPlan.HolderOf(input, id)));
         return new(begun with { Phase = Watch });
     }
@@ -211,12 +213,14 @@ internal static class TestSteps
     private static ProcedureStep? AwaitFencing(HealthInput input, TestState state)
     {
         var (cib, step, id) = (input.Cib, state.Step, TestFencing.IdOf(state.StepId, state.Step.Devices));
+        var request = cib.Status.Fencing.FirstOrDefault(one => one.Id == id);
         if (state.HasRebooted(cib, step.Node))
         {
-            return input.IsSettled ? AfterReboot(state) : null;
+            CibChange[] proof = request is not null && state.Procedure.Value(Watchdog) is [_, ..] driver
+                ? [WatchdogProof.AfterReset(cib, step.Node, driver, input.Now)] : [];
+            return input.IsSettled ? AfterReboot(state, proof) : null;
         }
 
-        var request = cib.Status.Fencing.FirstOrDefault(one => one.Id == id);
         if (request is null && state.Procedure.State == ProcedureStates.Canceling)
         {
             return Enter(state, Recover);
@@ -245,12 +249,12 @@ internal static class TestSteps
         };
     }
 
-    private static ProcedureStep AfterReboot(TestState state)
+    private static ProcedureStep AfterReboot(TestState state, CibChange[] proof)
     {
         var (procedure, node) = (state.Procedure, state.Step.Node);
         var failedOver = procedure.Words(Services).Where(id => procedure.Value(Holder + id) == node);
         return state.Step.Kind == TestStep.Fence
-            ? new(procedure.With(Drained) with { Phase = Recover }, Standby(node, isOn: false))
+            ? new(procedure.With(Drained) with { Phase = Recover }, [Standby(node, isOn: false), .. proof])
             : new(procedure.With(FailedOver, procedure.Words(FailedOver).Union(failedOver)) with { Phase = Recover });
     }
 
