@@ -62,9 +62,12 @@ public sealed record Diagnostic(
     /// <summary>Formats the diagnostic with its source line, carets under the position, and the fix. The source line is
     /// omitted if it contains a secret.</summary>
     /// <param name="source">The text of the source file.</param>
-    public string Render(string source)
+    public string Render(string source) => Render(source.Split('\n'));
+
+    /// <summary>Does the same with a file that is already split into lines.</summary>
+    public string Render(IReadOnlyList<string> lines)
     {
-        var line = IsPrivate ? null : LineOf(source, At.Line);
+        var line = IsPrivate ? null : lines.ElementAtOrDefault(Math.Max(0, At.Line - 1))?.TrimEnd('\r');
         if (line is null || At.Column > MaxShownColumns || SecretNames.AreSetIn(line) || EmbeddedSecrets.AreIn(line))
         {
             return ToString();
@@ -85,23 +88,5 @@ public sealed record Diagnostic(
         var number = $"{At.Line,4}";
         var text = $"{Heading}\n{number} | {shown}\n     | {carets}{(Fix.Length > 0 ? $" {PlainText.Line(Fix)}" : "")}";
         return Related is null ? text : $"{text}\n       {PlainText.Line($"{Related.At}: {Related.Note}")}";
-    }
-
-    private static string? LineOf(string source, int line)
-    {
-        var start = 0;
-        for (var number = 1; number < line; number++)
-        {
-            var end = source.IndexOf('\n', start);
-            if (end < 0)
-            {
-                return null;
-            }
-
-            start = end + 1;
-        }
-
-        var stop = source.IndexOf('\n', start);
-        return (stop < 0 ? source[start..] : source[start..stop]).TrimEnd('\r');
     }
 }

@@ -18,6 +18,10 @@ public sealed class DiagnosticList
     /// <summary>True if the error limit is reached, so that further errors are dropped.</summary>
     public bool IsFull => _errors >= Diagnostic.Limit;
 
+    /// <summary>Returns "did you mean X?" for the next error. The search through all of a file's names is skipped if
+    /// that error would be dropped.</summary>
+    public string Suggest(string written, IEnumerable<string> known) => IsFull ? "" : Suggestion.For(written, known);
+
     /// <summary>Adds an error.</summary>
     public void Error(
         string code, Position at, string message, string fix = "", RelatedPlace? related = null, int length = 1) =>

@@ -234,7 +234,7 @@ internal sealed class HoconResolver(DiagnosticList diagnostics, HoconEnvironment
         var layers = new List<Layer>();
         Position? nameAt = null;
         var files = new List<string>();
-        foreach (var layer in Expand(owner, at))
+        foreach (var layer in owner.ThatMayHave(name, Expand(owner, at)))
         {
             if (layer is Layer.Written { Node: HoconNode.Object body })
             {

@@ -29,6 +29,11 @@ internal abstract record Layer(Position At)
 /// order.</summary>
 internal sealed class Slot(List<Layer> layers)
 {
+    // Up to this many objects are searched faster than they are indexed.
+    private const int MaxUnindexed = 8;
+
+    private (List<Layer> Of, ILookup<string?, int> Places)? _index;
+
     /// <summary>The assigned values, in source order.</summary>
     public List<Layer> Layers => layers;
 
@@ -64,6 +69,28 @@ internal sealed class Slot(List<Layer> layers)
 
     /// <summary>The resolved value; null if the key is undefined.</summary>
     public HoconValue? Value { get; set; }
+
+    /// <summary>Returns those of this key's evaluated values that may have a field, in order. Each dotted key is an
+    /// object of its own, so a search through all of them for each field would take quadratic time.</summary>
+    public IEnumerable<Layer> ThatMayHave(string name, List<Layer> expanded)
+    {
+        if (expanded.Count <= MaxUnindexed)
+        {
+            return expanded;
+        }
+
+        // The fields of a link are not known yet, so links are listed under null.
+        static IEnumerable<string?> NamesOf(Layer layer) =>
+            layer is Layer.Written { Node: HoconNode.Object body } ? body.Names : (IEnumerable<string?>)[null];
+        if (_index?.Of != expanded)
+        {
+            _index = (expanded, expanded.SelectMany((layer, place) => NamesOf(layer).Select(key => (key, place)))
+                .ToLookup(pair => pair.key, pair => pair.place));
+        }
+
+        var places = _index!.Value.Places;
+        return places[name].Concat(places[null]).Order().Select(place => expanded[place]);
+    }
 
     /// <summary>Returns this key as it was after its first <paramref name="count"/> assignments. A self-reference is
     /// resolved against the result.</summary>

@@ -44,8 +44,8 @@ internal static class AddressServiceChecks
             yield return ("HA2189", "the DNS record's TTL defaults to 300 s, so after a failover, clients may use the old address for 300 s", "set params.ttl = 5");
         }
 
-        var group = configuration.Resources.SelectMany(ResourceTree.Of).OfType<Group>()
-            .FirstOrDefault(one => one.Members.Count > 1 && one.Members.Any(member => member.Id == primitive.Id));
+        var group = ResourceIndex.PathTo(configuration, primitive.Id).OfType<Group>()
+            .FirstOrDefault(one => one.Members.Count > 1);
         if (group is not null && group.Members[^1].Id != primitive.Id)
         {
             yield return (

@@ -49,8 +49,8 @@ internal static class ConfigurationChecks
         var locked =
             from colocation in configuration.Constraints.OfType<ColocationConstraint>()
             where Score.TryParse(colocation.Score ?? "", out var score) && score.Value > 0
-            let names = ConstraintContent.NamesIn(colocation).ToList()
-            let tops = configuration.Resources.Where(top => ResourceTree.Of(top).Any(one => names.Contains(one.Id)))
+            let tops = ConstraintContent.NamesIn(colocation)
+                .Select(name => ResourceIndex.PathTo(configuration, name).LastOrDefault()).ToList()
             from clone in tops.Where(top => top is Clone { IsPromotable: true })
             from other in tops.Where(top => top is Primitive or Group)
             where !ServiceSet.FollowsPromotable(configuration, other.Id)
@@ -99,7 +99,7 @@ internal static class ConfigurationChecks
             {
                 context.Diagnostics.Error(
                     "HA2022", reference.At, $"{reference.Path}: there is no {word} '{reference.Name}'",
-                    Suggestion.For(reference.Name, names), length: Math.Max(1, reference.Name.Length));
+                    context.Diagnostics.Suggest(reference.Name, names), length: Math.Max(1, reference.Name.Length));
             }
         }
     }

@@ -144,10 +144,10 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     public ValueList<string> Names(string name, NameKind kind)
     {
         var texts = Texts(name);
-        var items = (body.Get(name) as HoconArray)?.Items.OfType<HoconScalar>().ToList() ?? [];
+        var items = ((body.Get(name) as HoconArray)?.Items ?? []).OfType<HoconScalar>().ToLookup(item => item.Text);
         foreach (var text in texts)
         {
-            var at = items.Find(item => item.Text == text)?.At ?? PlaceOf(name);
+            var at = items[text].FirstOrDefault()?.At ?? PlaceOf(name);
             context.References.Add(new NameReference(kind, text, at, Join(name)));
         }
 

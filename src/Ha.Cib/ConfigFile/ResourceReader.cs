@@ -202,7 +202,7 @@ internal static class ResourceReader
             {
                 body.Diagnostics.Error(
                     "HA2022", at, $"group '{id}': there is no resource '{name}'",
-                        Suggestion.For(name, primitives.Keys));
+                    body.Diagnostics.Suggest(name, primitives.Keys));
             }
             else if (!used.TryAdd(name, id))
             {
@@ -244,7 +244,7 @@ internal static class ResourceReader
             {
                 body.Diagnostics.Error(
                     "HA2022", at, $"clone '{id}': there is no resource or group '{of}'",
-                    Suggestion.For(of, primitives.Keys.Concat(groups.Keys)));
+                    body.Diagnostics.Suggest(of, primitives.Keys.Concat(groups.Keys)));
             }
 
             return null;

@@ -59,7 +59,7 @@ public sealed record Configuration
 
     /// <summary>Returns the template that a primitive references, or null if there is none.</summary>
     public Template? TemplateOf(Primitive primitive) =>
-        primitive.TemplateId is { } id ? Templates.FirstOrDefault(template => template.Id == id) : null;
+        primitive.TemplateId is { } id ? ResourceIndex.TemplateOf(this, id) : null;
 
     /// <summary>Returns a primitive merged with its template, or unchanged if it has none.</summary>
     public Primitive WithTemplate(Primitive primitive) => TemplateOf(primitive)?.Complete(primitive) ?? primitive;

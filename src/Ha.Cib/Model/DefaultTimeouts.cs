@@ -26,8 +26,7 @@ public static class DefaultTimeouts
     public static NameValue? Configured(Configuration configuration, string resourceId, string action)
     {
         var id = InstanceId.ResourceOf(resourceId);
-        var primitive = configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
-            .FirstOrDefault(one => one.Id == id);
+        var primitive = ResourceIndex.PathTo(configuration, id) is [Primitive found, ..] ? found : null;
         var written = (primitive is null ? [] : configuration.WithTemplate(primitive).Operations)
             .FirstOrDefault(one => one.Name == action && !DefaultMonitors.IsDefault(one));
         if (written?.Attributes.GetValueOrDefault("timeout") is { } timeout)

@@ -43,26 +43,12 @@ public static class MaintenanceRules
     /// group or clone, and the defaults.</summary>
     internal static List<ValueList<AttributeSet>> MetaOf(Configuration configuration, string resourceId)
     {
-        var id = InstanceId.ResourceOf(resourceId);
-        return configuration.Resources.Select(resource => PathTo(resource, id))
-            .FirstOrDefault(path => path.Count > 0)?
+        var path = ResourceIndex.PathTo(configuration, InstanceId.ResourceOf(resourceId));
+        return path is [] or [Group or Clone, ..] or [_, Bundle, ..] ? [] : path
             .SelectMany(resource => resource is Primitive { TemplateId: not null } primitive
                 ? [resource.Meta, configuration.TemplateOf(primitive)?.Meta ?? []]
                 : (ValueList<AttributeSet>[])[resource.Meta])
-            .Append(configuration.ResourceDefaults).ToList() ?? [];
-    }
-
-    // Returns the primitive followed by the resources that contain it, innermost first, or an empty list if it is not
-    // found.
-    private static List<Resource> PathTo(Resource resource, string id)
-    {
-        var inside = resource switch
-        {
-            Group group => group.Members.Select(member => PathTo(member, id)).FirstOrDefault(path => path.Count > 0),
-            Clone clone => PathTo(clone.Child, id),
-            _ => resource.Id == id ? [resource] : null,
-        };
-        return inside is null or { Count: 0 } ? [] : resource.Id == id ? inside : [.. inside, resource];
+            .Append(configuration.ResourceDefaults).ToList();
     }
 
     /// <summary>Returns the effective value of an attribute in the sets that have no rule, or null.</summary>

@@ -35,7 +35,6 @@ public static class VirtualAddresses
         .OfType<IPAddress>();
 
     /// <summary>Returns the configured resources that have an address.</summary>
-    public static IEnumerable<Primitive> HoldersOf(Configuration configuration, IPAddress address) => configuration
-        .Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
-        .Where(one => Of(configuration.WithTemplate(one)).Contains(address));
+    public static IEnumerable<Primitive> HoldersOf(Configuration configuration, IPAddress address) =>
+        ResourceIndex.HoldersOf(configuration, address);
 }

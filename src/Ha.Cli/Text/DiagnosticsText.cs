@@ -25,11 +25,14 @@ internal static class DiagnosticsText
         }
 
         var directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        var sources = diagnostics.Select(item => item.At.File).Distinct().ToDictionary(
+            name => name,
+            name => RegularFile.Read(Path.Combine(directory, name), HoconDocument.MaxBytes, out var file).Length == 0
+                ? BomText.Of(file!.Bytes).Split('\n') : null);
         foreach (var item in diagnostics)
         {
-            var source = Path.Combine(directory, item.At.File);
-            call.Error.WriteLine(RegularFile.Read(source, HoconDocument.MaxBytes, out var file).Length == 0
-                ? CheckView.WithCode(item, item.Render(BomText.Of(file!.Bytes))) : CheckView.Line(item));
+            call.Error.WriteLine(sources[item.At.File] is { } lines
+                ? CheckView.WithCode(item, item.Render(lines)) : CheckView.Line(item));
         }
 
         if (diagnostics.Count > 0)

@@ -21,14 +21,18 @@ public static class VrrpConfigResolver
         VrrpSection section, string node, Func<string, IReadOnlyList<InterfaceAddress>?>? addressesOf)
     {
         var errors = new List<string>();
-        var checks = new List<VrrpCheck>(section.Checks);
+        var checks = new OrderedDictionary<string, VrrpCheck>(
+            section.Checks.Select(check => KeyValuePair.Create(check.Id, check)));
+        var groupsOf = section.SyncGroups.SelectMany(group => group.Routers, (group, router) => (router, group.Id))
+            .ToLookup(pair => pair.router, pair => pair.Id);
         var routers = new List<ResolvedRouter>();
         foreach (var router in section.Routers)
         {
             if (router.Members.FirstOrDefault(member => member.Node == node) is { } member)
             {
                 var before = errors.Count;
-                var resolved = ResolveRouter(section, router, member, checks, errors).ToList();
+                var resolved = ResolveRouter(
+                    router, member, groupsOf[router.Id].FirstOrDefault(""), TrackedOf(router, checks), errors).ToList();
                 if (errors.Count == before)
                 {
                     if (addressesOf is not null)
@@ -56,7 +60,10 @@ public static class VrrpConfigResolver
         }
 
         var (ordered, groups) = GroupsOf(RouteResolver.AssignRulePriorities(routers));
-        var plan = new ResolvedVrrpConfig(ordered, checks, groups, section.Alerts) { Balancers = section.Balancers };
+        var plan = new ResolvedVrrpConfig(ordered, [.. checks.Values], groups, section.Alerts)
+        {
+            Balancers = section.Balancers,
+        };
         return (plan, errors);
     }
 
@@ -108,7 +115,7 @@ public static class VrrpConfigResolver
     }
 
     private static IEnumerable<ResolvedRouter> ResolveRouter(
-        VrrpSection section, VrrpRouter router, VrrpMember member, List<VrrpCheck> checks, List<string> errors)
+        VrrpRouter router, VrrpMember member, string syncGroup, List<int> tracked, List<string> errors)
     {
         var device = member.Interface.Length > 0 ? member.Interface : router.Interface;
         if (!VirtualAddressText.IsDeviceName(device))
@@ -121,7 +128,6 @@ public static class VrrpConfigResolver
         var before = errors.Count;
         var peers = PeersOf(router, member, errors);
         var source = SourceOf(router, member, errors);
-        var tracked = TrackedOf(section, router, checks);
         var routes = new RouteResolver(router, errors);
         var families = advertised.Select(address => address.Address.IsIpv6).Distinct().Order().ToList();
         if (router.Addresses.IsEmpty)
@@ -159,7 +165,7 @@ public static class VrrpConfigResolver
                 Advertised = [.. own.Select(address => address.Address)],
                 Peers = [.. peers.Where(peer => peer.Address.IsIpv6 == isIpv6)],
                 Source = source is { } from && from.IsIpv6 == isIpv6 ? from : new VrrpAddress(0, isIpv6),
-                SyncGroup = section.SyncGroups.FirstOrDefault(group => group.Routers.Contains(router.Id))?.Id ?? "",
+                SyncGroup = syncGroup,
             };
             if (router.IsUnicast && settings.Peers.Length == 0 && errors.Count == before)
             {
@@ -245,7 +251,7 @@ public static class VrrpConfigResolver
     private static List<VirtualAddress> AddressesOf(
         VrrpRouter router, ValueList<VrrpAddressText> texts, bool isAdvertised, List<string> errors)
     {
-        var addresses = new List<VirtualAddress>();
+        var (addresses, seen) = (new List<VirtualAddress>(), new HashSet<VrrpAddress>());
         foreach (var text in texts)
         {
             var (address, error) = VirtualAddressText.Read(text.Text, isAdvertised);
@@ -253,7 +259,7 @@ public static class VrrpConfigResolver
             {
                 errors.Add($"{text.Origin}: '{SafeText.Of(text.Text)}' {error}");
             }
-            else if (addresses.Exists(other => other.Address == address.Address))
+            else if (!seen.Add(address.Address))
             {
                 errors.Add($"{text.Origin}: {address.Address} is listed twice; remove one");
             }
@@ -328,25 +334,15 @@ public static class VrrpConfigResolver
     }
 
     // Returns the indexes of the router's checks, adding an implicit check for each tracked interface.
-    private static List<int> TrackedOf(VrrpSection section, VrrpRouter router, List<VrrpCheck> checks)
+    private static List<int> TrackedOf(VrrpRouter router, OrderedDictionary<string, VrrpCheck> checks)
     {
-        var tracked = new List<int>();
-        foreach (var id in router.TrackedChecks)
-        {
-            tracked.Add(checks.FindIndex(check => check.Id == id));
-        }
-
+        var tracked = router.TrackedChecks.Select(checks.IndexOf).ToList();
         foreach (var name in router.TrackedInterfaces)
         {
+            // A configured check has no space in its name.
             var id = $"interface {name}";
-            var at = checks.FindIndex(section.Checks.Count, check => check.Id == id);
-            if (at < 0)
-            {
-                at = checks.Count;
-                checks.Add(new VrrpCheck { Id = id, Interface = name, Origin = router.Origin });
-            }
-
-            tracked.Add(at);
+            checks.TryAdd(id, new VrrpCheck { Id = id, Interface = name, Origin = router.Origin });
+            tracked.Add(checks.IndexOf(id));
         }
 
         return tracked;
@@ -413,15 +409,16 @@ public static class VrrpConfigResolver
     {
         var ordered = new List<ResolvedRouter>();
         var groups = new List<RouterGroup>();
+        var (byGroup, seen) = (routers.ToLookup(router => router.Settings.SyncGroup), new HashSet<string>());
         foreach (var router in routers)
         {
             var id = router.Settings.SyncGroup;
-            if (id.Length > 0 && groups.Exists(group => group.Id == id))
+            if (id.Length > 0 && !seen.Add(id))
             {
                 continue;
             }
 
-            var members = id.Length == 0 ? [router] : routers.Where(other => other.Settings.SyncGroup == id).ToList();
+            var members = id.Length == 0 ? [router] : byGroup[id].ToList();
             if (members.Count == 1)
             {
                 // A router in a sync group waits for the others to promote it, and this one has no others here.

@@ -92,10 +92,10 @@ public static class VrrpReader
     {
         var user = scriptUser = AccountOf(vrrp, "script-user");
         var checks = vrrp.Objects("checks").Select(item => CheckOf(item.Id, item.Body, user)).ToList();
-        var names = checks.Select(check => check.Id).ToList();
+        var names = checks.Select(check => check.Id).ToHashSet();
+        var weighted = checks.Where(check => check.Weight != 0).Select(check => check.Id).ToHashSet();
         var routers = vrrp.Objects("routers").Select(item => RouterOf(item.Id, item.Body, names, user)).ToList();
-        foreach (var router in routers.Where(router => !router.Preempt
-            && checks.Exists(check => check.Weight != 0 && router.TrackedChecks.Contains(check.Id))))
+        foreach (var router in routers.Where(router => !router.Preempt && router.TrackedChecks.Any(weighted.Contains)))
         {
             vrrp.Diagnostics.Warning(
                 "HA2156", new Position(router.Origin.File, router.Origin.Line, router.Origin.Column),
@@ -103,7 +103,7 @@ public static class VrrpReader
                 "remove 'weight' from each check in this router's 'track' block, so that a failure makes the router give up the virtual IPs; or set preempt = true");
         }
 
-        var ids = routers.Select(router => router.Id).ToList();
+        var ids = routers.Select(router => router.Id).ToHashSet();
         var groups = vrrp.Objects("sync-groups").Select(item => GroupOf(item.Id, item.Body, ids)).ToList();
         CheckOneGroupPerRouter(vrrp, groups);
         var alerts = vrrp.Object("alerts") is { } scope ? AlertsOf(scope) : new VrrpAlerts();
@@ -184,7 +184,7 @@ public static class VrrpReader
         return (target ?? request?.Target, request?.Http);
     }
 
-    private static VrrpRouter RouterOf(string id, FileScope scope, IReadOnlyList<string> checks, string user)
+    private static VrrpRouter RouterOf(string id, FileScope scope, HashSet<string> checks, string user)
     {
         Require(scope, "vrid", "set vrid to a number from 1 to 255");
         Require(scope, "interface", "set 'interface' to an interface name, such as eth0");
@@ -303,7 +303,7 @@ public static class VrrpReader
         return member;
     }
 
-    private static VrrpSyncGroup GroupOf(string id, FileScope scope, IReadOnlyList<string> routers)
+    private static VrrpSyncGroup GroupOf(string id, FileScope scope, HashSet<string> routers)
     {
         Require(scope, "routers", "add routers = [ID, ID]");
         var group = new VrrpSyncGroup(id, ReadReferences(scope, "routers", routers, "router"), scope.At);
@@ -358,13 +358,13 @@ public static class VrrpReader
     }
 
     private static ValueList<string> ReadReferences(
-        FileScope scope, string name, IReadOnlyList<string> known, string kind)
+        FileScope scope, string name, HashSet<string> known, string kind)
     {
         var texts = scope.Texts(name);
-        foreach (var one in texts.Where(one => !known.Contains(one, StringComparer.Ordinal)))
+        foreach (var one in texts.Where(one => !known.Contains(one)))
         {
             scope.Diagnostics.Error(
-                "HA2022", scope.PlaceOf(name), $"{scope.Join(name)}: there is no {kind} '{one}'", Suggestion.For(one, known));
+                "HA2022", scope.PlaceOf(name), $"{scope.Join(name)}: there is no {kind} '{one}'", scope.Diagnostics.Suggest(one, known));
         }
 
         return texts;

@@ -13,6 +13,12 @@ internal sealed class KeepalivedFile(
     private readonly Dictionary<KeepalivedStatement, int> _positions =
         statements.Index().ToDictionary(pair => pair.Item, pair => pair.Index);
 
+    private readonly ILookup<(string Keyword, string Name), KeepalivedStatement> _blocks =
+        statements.ToLookup(statement => (statement.Name, statement.Value));
+
+    private readonly Dictionary<string, KeepalivedGroup> _groupOfRouter = [];
+    private readonly HashSet<string> _reportedOnce = [];
+
     /// <summary>The names of all instances, including those that are not converted yet.</summary>
     public HashSet<string> InstanceNames { get; } =
         [.. statements.Where(statement => statement.Name == "vrrp_instance").Select(statement => statement.Value)];
@@ -20,9 +26,8 @@ internal sealed class KeepalivedFile(
     public string Node => node;
 
     /// <summary>True if the block of an instance, converted or not, has a statement with this name.</summary>
-    public bool HasStatement(string instance, string name) => _positions.Keys.Any(statement =>
-        statement.Name == "vrrp_instance" && statement.Value == instance
-        && (statement.Block ?? []).Any(line => line.Name == name));
+    public bool HasStatement(string instance, string name) =>
+        Blocks("vrrp_instance", instance).Any(statement => (statement.Block ?? []).Any(line => line.Name == name));
 
     /// <summary>The global vrrp_version: the default for instances without a version of their own.</summary>
     public int Version { get; set; } = 2;
@@ -57,23 +62,37 @@ internal sealed class KeepalivedFile(
 
     public HoconValue? StartupDelay { get; set; }
 
-    public List<KeepalivedCheck> Checks { get; } = [];
+    public OrderedDictionary<string, KeepalivedCheck> Checks { get; } = [];
 
     /// <summary>The names of the checks that a router tracks. keepalived runs no others.</summary>
     public HashSet<string> Tracked { get; } = new(StringComparer.Ordinal);
 
-    public List<(string Name, HoconObject Value)> Routers { get; } = [];
+    public OrderedDictionary<string, HoconObject> Routers { get; } = [];
 
-    public List<KeepalivedGroup> Groups { get; } = [];
+    public OrderedDictionary<string, KeepalivedGroup> Groups { get; } = [];
 
-    public List<(string Name, KeepalivedStatement Source, HoconObject Value)> Balancers { get; } = [];
+    public OrderedDictionary<string, (KeepalivedStatement Source, HoconObject Body)> Balancers { get; } = [];
 
     /// <summary>The addresses of all virtual servers with direct routing, converted or not.</summary>
     public HashSet<IPAddress> DirectAddresses => field ??= KeepalivedVirtualServer.DirectAddresses(statements);
 
     /// <summary>Returns the virtual_server_group with a name; null if there is none.</summary>
-    public KeepalivedStatement? VirtualServerGroup(string name) =>
-        statements.FirstOrDefault(statement => statement.Name == "virtual_server_group" && statement.Value == name);
+    public KeepalivedStatement? VirtualServerGroup(string name) => Blocks("virtual_server_group", name).FirstOrDefault();
+
+    /// <summary>Returns the top-level statements with a keyword and a name.</summary>
+    public IEnumerable<KeepalivedStatement> Blocks(string keyword, string name) => _blocks[(keyword, name)];
+
+    public void AddGroup(KeepalivedGroup group)
+    {
+        Groups.Add(group.Name, group);
+        foreach (var router in group.Routers)
+        {
+            _groupOfRouter.TryAdd(router, group);
+        }
+    }
+
+    /// <summary>Returns the first sync group that lists an instance; null if there is none.</summary>
+    public KeepalivedGroup? GroupOf(string instance) => _groupOfRouter.GetValueOrDefault(instance);
 
     /// <summary>Returns a file whose messages are discarded, for converting a block again.</summary>
     public KeepalivedFile Scratch() =>
@@ -81,14 +100,18 @@ internal sealed class KeepalivedFile(
 
     public void NoteOnce(KeepalivedStatement statement, string what)
     {
-        notes.Remove($"{statement.Line}: {statement.Name} {what}");
-        Note(statement, what);
+        if (_reportedOnce.Add($"{statement.Line}: {statement.Name} {what}"))
+        {
+            Note(statement, what);
+        }
     }
 
     public void LoseOnce(KeepalivedStatement statement, string what)
     {
-        Losses.Remove($"{statement.Line}: {statement.Name} {what}");
-        Lose(statement, what);
+        if (_reportedOnce.Add($"{statement.Line}: {statement.Name} {what}"))
+        {
+            Lose(statement, what);
+        }
     }
 
     public void Note(KeepalivedStatement statement, string what) => notes.Add($"{statement.Line}: {statement.Name} {what}");
@@ -124,7 +147,7 @@ internal sealed class KeepalivedFile(
     /// <summary>Adds a note for each check that no router tracks. Call after all instances are converted.</summary>
     public void NoteUntrackedChecks()
     {
-        foreach (var same in Checks.Where(check => check.Source is not null).GroupBy(check => check.Source!)
+        foreach (var same in Checks.Values.Where(check => check.Source is not null).GroupBy(check => check.Source!)
             .Where(same => !same.Any(check => Tracked.Contains(check.Name))))
         {
             Note(same.Key, $"{same.Key.Value} was skipped, because no vrrp_instance or sync group tracks it");
@@ -217,15 +240,15 @@ internal sealed class KeepalivedFile(
             vrrp.Add(("script-user", HoconWriter.Text(ScriptUser)));
         }
 
-        if (Checks.FindAll(check => Tracked.Contains(check.Name)) is [_, ..] checks)
+        if (Checks.Values.Where(check => Tracked.Contains(check.Name)).ToList() is [_, ..] checks)
         {
             vrrp.Add(("checks", HoconWriter.Object(checks.Select(item => (item.Name, (HoconValue)item.ToHocon())))));
         }
 
-        vrrp.Add(("routers", HoconWriter.Object(Routers.Select(item => (item.Name, (HoconValue)item.Value)))));
+        vrrp.Add(("routers", HoconWriter.Object(Routers.Select(item => (item.Key, (HoconValue)item.Value)))));
         if (Groups.Count > 0)
         {
-            vrrp.Add(("sync-groups", HoconWriter.Object(Groups.Select(item => (
+            vrrp.Add(("sync-groups", HoconWriter.Object(Groups.Values.Select(item => (
                 item.Name, (HoconValue)HoconWriter.Object([("routers", Texts(item.Routers))]))))));
         }
 
@@ -250,7 +273,7 @@ internal sealed class KeepalivedFile(
         List<(string, HoconValue)> root = Routers.Count > 0 ? [("vrrp", HoconWriter.Object(vrrp))] : [];
         if (Balancers.Count > 0)
         {
-            root.Add(("balancers", HoconWriter.Object(Balancers.Select(item => (item.Name, (HoconValue)item.Value)))));
+            root.Add(("balancers", HoconWriter.Object(Balancers.Select(item => (item.Key, (HoconValue)item.Value.Body)))));
         }
 
         return HoconWriter.Object(root);

@@ -77,8 +77,7 @@ public static class KeepalivedImport
         var imported = HoconWriter.Document(file.ToHocon());
 
         // A problem that is already reported would be found again.
-        var problems = file.Problems.Count > 0 ? file.Problems
-            : KeepalivedValidation.Problems(imported, file, statements);
+        var problems = file.Problems.Count > 0 ? file.Problems : KeepalivedValidation.Problems(imported, file);
         return new KeepalivedResult(imported, Sorted(notes), Sorted(problems.Concat(file.Losses)))
         {
             Losses = Sorted(file.Losses),
@@ -118,15 +117,15 @@ public static class KeepalivedImport
             case "vrrp_track_file" or "track_file":
                 AddCheck(file, statement, KeepalivedChecks.OfFile(file, statement));
                 break;
-            case "vrrp_instance" when file.Routers.Exists(router => router.Name == statement.Value):
-            case "vrrp_sync_group" when file.Groups.Exists(group => group.Name == statement.Value):
+            case "vrrp_instance" when file.Routers.ContainsKey(statement.Value):
+            case "vrrp_sync_group" when file.Groups.ContainsKey(statement.Value):
                 file.Problems.Add($"{statement.Line}: {statement.Name} {statement.Value} is defined twice; rename or remove one");
                 break;
             case "vrrp_sync_group":
                 TakeGroup(file, statement);
                 break;
             case "vrrp_instance":
-                file.Routers.Add((statement.Value, KeepalivedInstance.Of(file, statement)));
+                file.Routers.Add(statement.Value, KeepalivedInstance.Of(file, statement));
                 break;
             case "virtual_server":
                 KeepalivedVirtualServer.Take(file, statement);
@@ -147,7 +146,7 @@ public static class KeepalivedImport
     // Adds the check, unless it names no script, process or file. keepalived ignores such a check too.
     private static void AddCheck(KeepalivedFile file, KeepalivedStatement statement, KeepalivedCheck check)
     {
-        if (file.Checks.Exists(other => other.Name == check.Name))
+        if (file.Checks.ContainsKey(check.Name))
         {
             file.Problems.Add($"{statement.Line}: the check {check.Name} is defined twice; rename or remove one");
         }
@@ -163,7 +162,7 @@ public static class KeepalivedImport
         }
         else if (check.Entries.Exists(entry => entry.Item1 is "command" or "process" or "file"))
         {
-            file.Checks.Add(check);
+            file.Checks.Add(check.Name, check);
         }
         else
         {
@@ -262,7 +261,7 @@ public static class KeepalivedImport
 
         if (routers.Where(file.InstanceNames.Contains).Distinct().ToList() is [_, ..] known)
         {
-            file.Groups.Add(new KeepalivedGroup(group, known, hasWeights, tracks, notifyStatements));
+            file.AddGroup(new KeepalivedGroup(group, known, hasWeights, tracks, notifyStatements));
         }
     }
 

@@ -33,7 +33,7 @@ internal sealed class KeepalivedInstance
     {
         (_file, _instance, _version) = (file, instance, file.Version);
         _notifyScripts = new KeepalivedNotifyScripts(file);
-        _group = file.Groups.Find(group => group.Routers.Contains(instance.Value));
+        _group = file.GroupOf(instance.Value);
         var block = instance.Block ?? [];
         var isSourceUnset = block.Any(line => line.Name is "unicast_peer" or "vrrp_unicast_peer")
             && !block.Any(line => line.Name is "unicast_src_ip" or "mcast_src_ip" or "vrrp_unicast_bind");
@@ -344,7 +344,7 @@ internal sealed class KeepalivedInstance
             var subject = $"{statement.Name} {line.Name}";
             var known = isInterface
                 ? new KeepalivedCheck($"interface-{line.Name}", [("interface", HoconWriter.Text(line.Name))], 0, false)
-                : _file.Checks.Find(check => check.Name == line.Name);
+                : _file.Checks.GetValueOrDefault(line.Name);
             if (known is null)
             {
                 _file.NoteAt(line, $"{subject} was skipped, because the vrrp_script, track file or track process with this name is not defined, or was itself skipped by the import");
@@ -390,11 +390,7 @@ internal sealed class KeepalivedInstance
 
     private void Track(KeepalivedCheck check)
     {
-        if (!_file.Checks.Exists(other => other.Name == check.Name))
-        {
-            _file.Checks.Add(check);
-        }
-
+        _file.Checks.TryAdd(check.Name, check);
         _file.Tracked.Add(check.Name);
         _checks.Add(check.Name);
     }

@@ -61,13 +61,13 @@ internal static class KeepalivedVirtualServer
         {
             var name = $"{transport}-{NameOf(listen)}";
             var servers = ServersOf(file, block, listen, method, details: index == 0 ? file : file.Scratch());
-            if (servers.Count == 0 || file.Balancers.Exists(other => other.Name == name))
+            if (servers.Count == 0 || file.Balancers.ContainsKey(name))
             {
                 file.Lose(block, $"{listen} was skipped, because it {(servers.Count == 0 ? "has no usable real_server" : "is defined twice")}");
                 continue;
             }
 
-            file.Balancers.Add((name, block, HoconWriter.Object(
+            file.Balancers.Add(name, (block, HoconWriter.Object(
             [
                 ("listen", HoconWriter.Text($"{listen}/{transport}")),
                 ("forward", HoconWriter.Text(method == "DR" ? "direct" : "nat")),
