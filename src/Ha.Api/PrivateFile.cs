@@ -7,6 +7,10 @@ internal static class PrivateFile
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    /// <summary>Returns the file that a user means by a path, which may be missing or name a directory.</summary>
+    public static string PathOf(string? given, string defaultName) => given is null ? defaultName
+        : Directory.Exists(given) || Path.EndsInDirectorySeparator(given) ? Path.Combine(given, defaultName) : given;
+
     /// <summary>Atomically replaces a file with the given text. The result has mode 0600, regardless of the previous
     /// file's mode.</summary>
     /// <returns>An error message, or empty on success.</returns>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
@@ -52,7 +51,7 @@ internal static class BalancerReader
             Id = id,
             Listen = listen ?? new IPEndPoint(IPAddress.None, 0),
             IsUdp = isUdp,
-            Forward = scope.Keyword("forward", "direct", "nat", "full-nat")?.ToLowerInvariant() switch
+            Forward = scope.Keyword("forward", "direct", "nat", "full-nat") switch
             {
                 "direct" => Forwarding.Direct,
                 "nat" => Forwarding.Nat,
@@ -115,7 +114,7 @@ internal static class BalancerReader
     private static (IPEndPoint? Listen, bool IsUdp) ListenOf(FileScope scope)
     {
         var text = scope.Required("listen", "write listen = \"192.0.2.100:80/tcp\"");
-        var parts = text.Split('/');
+        var parts = text.ToLowerInvariant().Split('/');
         var listen = parts is [_] or [_, "tcp" or "udp"] ? EndpointText.Endpoint(parts[0]) : null;
         if (text.Length > 0 && (listen is null || IPAddress.IsLoopback(listen.Address)))
         {

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Globalization;
 using Ha.Api;
+using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 
 namespace Ha.Cli;
@@ -98,35 +98,7 @@ internal static class Arguments
 
     /// <summary>Parses a duration such as 500ms, 10s, 5m or 1h. Returns null if it is invalid or over 100
     /// years.</summary>
-    public static TimeSpan? Duration(string? text)
-    {
-        if (string.IsNullOrEmpty(text))
-        {
-            return null;
-        }
-
-        var digits = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
-        var unit = digits < 0 ? "" : text[digits..];
-        if (digits == 0
-            || !long.TryParse(digits < 0 ? text : text[..digits], NumberStyles.None, CultureInfo.InvariantCulture,
-                out var number)
-            || number > 1_000_000_000)
-        {
-            return null;
-        }
-
-        var milliseconds = number * unit switch
-        {
-            "ms" => 1,
-            "s" => TimeSpan.MillisecondsPerSecond,
-            "m" or "min" => TimeSpan.MillisecondsPerMinute,
-            "h" => TimeSpan.MillisecondsPerHour,
-            "d" => TimeSpan.MillisecondsPerDay,
-            _ => (long?)null,
-        };
-        return milliseconds <= MaxDays * TimeSpan.MillisecondsPerDay
-            ? TimeSpan.FromMilliseconds(milliseconds.Value) : null;
-    }
+    public static TimeSpan? Duration(string? text) => HoconUnits.Duration(text);
 
     private static string InvalidNameMessage(string text) =>
         $"'{UserText.Printable(text)}' is not a valid name. Use at most {UserText.MaxNameLength} letters, digits, '_', '-', '.' and ':'.";

@@ -32,8 +32,8 @@ internal static class FrontCommand
         }
 
         // With HA_SOCKET set (a custom socket or a per-user daemon), run the full program, which verifies who is
-        // listening on the socket.
-        return args is ["status" or "why" or "events", ..] or [['[', ..], _]
+        // listening on the socket. The daemon does not know the time zone that TZ selects.
+        return args is ["status" or "why" or "events", ..] or [['[', ..], _] && !(args[0] == "events" && IsSet("TZ"))
             && Environment.GetEnvironmentVariable("HA_SOCKET") is null or ""
             ? Forward("ha", "/v1/command", [CanUseColor() ? "color" : "", .. args], args, s_timeout)
             : FullProgram.Exec("ha", args);

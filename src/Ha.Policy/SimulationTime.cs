@@ -26,11 +26,13 @@ public static class SimulationTime
         remark = at is null ? "" : $"Setting effective cluster time: {at}";
         if (at is not null)
         {
-            // The offset depends on the time itself, because of daylight saving time.
-            return Parse(at, clock) is { } rough
+            // Pacemaker's forms keep their meaning. The offset depends on the time itself, because of daylight saving
+            // time.
+            var seconds = Parse(at, clock) is { } rough
                 ? IsoTime.Parse(at, clock, ClusterTimeZone.OffsetAt(cib, rough))?.EpochSeconds
-                    - ClockCorrection.Of(cib.Configuration)
-                : null;
+                : TimeText.Next(at, DateTimeOffset.FromUnixTimeSeconds(clock), ClusterTimeZone.Of(cib))
+                    ?.ToUnixTimeSeconds();
+            return seconds - ClockCorrection.Of(cib.Configuration);
         }
 
         if (!long.TryParse(cib.ImportedAttributes.GetValueOrDefault("execution-date"), CultureInfo.InvariantCulture,

@@ -5,6 +5,7 @@ using Ha.Health;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.Policy;
 using static Ha.Api.Procedures.ProcedureDecision;
 
 namespace Ha.Api.Procedures;
@@ -26,10 +27,19 @@ internal sealed class ScheduledProcedure(string name, string what) : ProcedureKi
     /// <summary>A second request would look as if it had changed the time.</summary>
     public override bool IsShared => false;
 
+    /// <summary>Gives a request that names a time the delay until then, and that time in full. The delay starts the
+    /// procedure on time even if the cluster clock differs from the host's. Returns null if the text is no
+    /// time.</summary>
+    public static ProcedureRequest? WithDelay(ProcedureRequest request, DateTimeOffset now, TimeZoneInfo zone) =>
+        request.At is null ? request
+        : TimeText.Next(request.At, now, zone) is { } at
+            ? request with { At = TimeText.Show(at, zone), DelaySeconds = (long)Math.Ceiling((at - now).TotalSeconds) }
+            : null;
+
     public static Procedure WithOptions(Procedure wanted, ProcedureRequest request, long now) => wanted
         .With(Procedure.DueAt, (now + Math.Clamp(request.DelaySeconds ?? -1, -1, MaxDelaySeconds + 1))
             .ToString(CultureInfo.InvariantCulture))
-        .With(To, request.To ?? "");
+        .With(To, request.To ?? "").With(Date, request.At ?? "");
 
     public override ProcedureDecision Start(HealthInput input, Procedure wanted)
     {
@@ -61,8 +71,8 @@ internal sealed class ScheduledProcedure(string name, string what) : ProcedureKi
             return Refuse($"{database.Id} has no primary. Run 'ha why {database.Id}' for details.");
         }
 
-        scheduled = scheduled.With(From, primary)
-            .With(Date, ReplyTime.Of(ClockCorrection.DateOf(input.Cib, scheduled.StartsAt!.Value)));
+        scheduled = scheduled.With(From, primary).With(Date, wanted.Value(Date) is [_, ..] date ? date
+            : ReplyTime.Of(ClockCorrection.DateOf(input.Cib, scheduled.StartsAt!.Value)));
         return new(scheduled, $"{Describe(scheduled)} To cancel it, run 'ha procedures cancel {scheduled.Key}'.")
         {
             Warning = Obstacle(input, scheduled, database) is { } why ? $"It would not be possible now. {why}" : "",

@@ -17,11 +17,12 @@ namespace Ha.Api.Replies;
 /// <param name="DelaySeconds">For a scheduled procedure: the time until it begins.</param>
 /// <param name="To">For scheduled-switchover: the node of the new primary; omitted for any.</param>
 /// <param name="Test">For cluster-test: its options.</param>
+/// <param name="At">For a scheduled procedure, instead of delaySeconds: when it begins, as with the command.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ProcedureRequest(
     string Action, string Key, bool DryRun = false, bool Yes = false, string? Reason = null, int? TimeoutSeconds = null,
     bool Reboot = false, bool Attended = false, string? Error = null, long? DelaySeconds = null, string? To = null,
-    TestOptions? Test = null)
+    TestOptions? Test = null, string? At = null)
 {
     public const string Start = "start", Cancel = "cancel", Continue = "continue";
 }

@@ -1,10 +1,11 @@
 using System.Text.RegularExpressions;
 using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
 
 namespace Ha.InformationBase.Checks;
 
-/// <summary>Converts the convenient spellings in a check, localhost and booleans with capitals, to the plain ones. Only
-/// those are stored, because release 1.0 reads no others.</summary>
+/// <summary>Converts the convenient spellings in a check, such as localhost, True and 10S, to the plain ones. Only
+/// those are stored, because earlier releases read no others.</summary>
 internal static partial class CheckForms
 {
     /// <summary>Returns an address, endpoint or URL with the loopback address in place of localhost.</summary>
@@ -15,10 +16,6 @@ internal static partial class CheckForms
     public static string? HostOf(string? url) =>
         Localhost().Match(url ?? "") is { Success: true } match && match.Groups["scheme"].Success
             ? $"localhost{match.Groups["port"].Value}" : null;
-
-    /// <summary>Returns the value of a boolean in any case, or null.</summary>
-    public static bool? Boolean(HoconValue? value) =>
-        value is HoconScalar scalar ? HoconUnits.Boolean(scalar.Text.ToLowerInvariant()) : null;
 
     /// <summary>Returns a field's value with every check in it in the plain spelling.</summary>
     public static HoconValue Stored(string name, HoconValue value)
@@ -37,8 +34,8 @@ internal static partial class CheckForms
     private static HoconValue Plain(HoconField field) => (field.Name, field.Value) switch
     {
         ("http" or "tcp" or "address", HoconScalar { IsNull: false } text) => HoconWriter.Text(WithAddress(text.Text)!),
-        ("tls" or "remote" or "enabled", HoconScalar { IsNull: false } text) =>
-            HoconWriter.Text(text.Text.ToLowerInvariant()),
+        (var name, HoconScalar { IsNull: false } text) =>
+            HoconWriter.Text(PlainSpelling.Of(CheckSchema.OfServer, name, text.Text)),
         _ => Stored(field.Name, field.Value),
     };
 

@@ -65,7 +65,7 @@ internal static class CheckReader
             return check;
         }
 
-        if (ushort.TryParse(tcp, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0)
+        if (AddressText.ParsePort(tcp) is { } port)
         {
             return check with { Port = port };
         }
@@ -102,7 +102,7 @@ internal static class CheckReader
                 ?? defaults.Timeout,
             Rise = InRange(scope, "rise", 1, MaxRuns) ?? defaults.Rise,
             Fall = InRange(scope, "fall", 1, MaxRuns) ?? defaults.Fall,
-            IsRemote = BooleanOf(scope, "remote") ?? true,
+            IsRemote = scope.Boolean("remote") ?? true,
         };
         if (address is not null && check.Address is null)
         {
@@ -124,7 +124,7 @@ internal static class CheckReader
         // A URL without a port leaves the choice to the key.
         var hasPort = target.Http is null || http!.Split('/')[2].EndsWith($":{target.Port}", StringComparison.Ordinal);
         CheckMistakes.OfKeys(scope, check, hasPort ? target : target with { Port = null });
-        var isEnabled = BooleanOf(scope, "enabled") ?? true;
+        var isEnabled = scope.Boolean("enabled") ?? true;
         scope.RejectUnknownKeys(CheckSchema.OfServer);
         return isEnabled ? check : null;
     }
@@ -132,7 +132,7 @@ internal static class CheckReader
     private static HttpProbe? HttpOf(FileScope scope, string? path, HttpProbe? inherited)
     {
         var host = scope.Text("host") ?? CheckForms.HostOf(scope.Text("http")) ?? inherited?.Host ?? "";
-        var isTls = BooleanOf(scope, "tls") ?? inherited?.IsTls ?? false;
+        var isTls = scope.Boolean("tls") ?? inherited?.IsTls ?? false;
         var statuses = scope.Texts("status").Select(text => StatusOf(scope, text)).ToValueList();
         if (path is null)
         {
@@ -169,9 +169,6 @@ internal static class CheckReader
 
         return (codes[0], codes[^1]);
     }
-
-    private static bool? BooleanOf(FileScope scope, string key) =>
-        CheckForms.Boolean(scope.Raw(key)) ?? scope.Boolean(key);
 
     private static void Refuse(FileScope scope, string key, string what, string fix) =>
         scope.Diagnostics.Error("HA2180", scope.PlaceOf(key), what, fix);

@@ -145,7 +145,7 @@ internal static class ConfigurationChecks
         }
 
         if (configuration.Nodes.Count is not (0 or 2)
-            && HoconUnits.Boolean(configuration.Quorum.GetValueOrDefault("two-node") ?? "no") == true)
+            && BooleanText.Parse(configuration.Quorum.GetValueOrDefault("two-node") ?? "no") == true)
         {
             var at = PlaceOf(configuration.Nodes[^1].Origin);
             diagnostics.Error(

@@ -154,14 +154,15 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
         return texts;
     }
 
-    /// <summary>Returns a field that must be one of the given keywords, ignoring case; null if it is missing or
-    /// invalid.</summary>
+    /// <summary>Returns a field that must be one of the given keywords in any case, spelled as that keyword; null
+    /// if it is missing or invalid.</summary>
     public string? Keyword(string name, params string[] words)
     {
         var text = Text(name);
-        if (text is null || words.Contains(text, StringComparer.OrdinalIgnoreCase))
+        var word = KeywordText.Parse(text, words);
+        if (text is null || word is not null)
         {
-            return text;
+            return word;
         }
 
         Diagnostics.Error(
@@ -171,7 +172,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     }
 
     public bool? Boolean(string name) =>
-        ValidatedText(name, ValueKind.Boolean) is { } text ? HoconUnits.Boolean(text) : null;
+        ValidatedText(name, ValueKind.Boolean) is { } text ? BooleanText.Parse(text) : null;
 
     public int? Integer(string name) =>
         ValidatedText(name, ValueKind.Integer) is { } text
@@ -301,8 +302,9 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     {
         var values = new List<NameValue>();
         var seen = new Dictionary<string, HoconField>(StringComparer.Ordinal);
-        foreach (var item in convert is null ? body.Fields : body.Fields.Select(convert))
+        foreach (var written in body.Fields)
         {
+            var item = convert?.Invoke(written) ?? ValueChecks.WithListAsText(written, catalog);
             if (DefinitionOf(item, catalog) is not (true, var definition) || item.Value is not HoconScalar scalar)
             {
                 continue;
@@ -369,7 +371,7 @@ internal sealed class FileScope(HoconObject body, string path, ReadContext conte
     private void RefuseSecondDefinition(FileScope scope, HoconField item)
     {
         if (item.Files.Count > 1 && item.Value is HoconObject own
-            && !(own.Get("override") is HoconScalar allowed && HoconUnits.Boolean(allowed.Text) == true))
+            && !(own.Get("override") is HoconScalar allowed && BooleanText.Parse(allowed.Text) == true))
         {
             Diagnostics.Error(
                 "HA2001", item.At,

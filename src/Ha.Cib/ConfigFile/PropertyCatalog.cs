@@ -9,7 +9,7 @@ public enum ValueKind
     /// <summary>A free-form string, which is not validated.</summary>
     Text,
 
-    /// <summary>A boolean: true, false, yes, no, on or off.</summary>
+    /// <summary>A boolean, as <see cref="BooleanText"/> reads it.</summary>
     Boolean,
 
     /// <summary>A signed 32-bit decimal integer.</summary>
@@ -18,7 +18,7 @@ public enum ValueKind
     /// <summary>A length of time with a unit, such as 30s or PT30S. Only 0 needs no unit.</summary>
     Duration,
 
-    /// <summary>A size greater than zero, in bytes or with a unit, such as 512K or 2GB.</summary>
+    /// <summary>A size greater than zero, with a unit, such as 512K or 2GB.</summary>
     Size,
 
     /// <summary>A Pacemaker score: an integer, INFINITY or -INFINITY.</summary>
@@ -46,9 +46,10 @@ public enum ValueKind
 /// <param name="Meaning">A one-sentence description for the reference.</param>
 /// <param name="Words">The allowed keywords of a <see cref="ValueKind.Word"/>.</param>
 /// <param name="Alias">A legacy name that is also accepted; null for none.</param>
+/// <param name="TakesList">True for text with several words, which a file may also have as a list.</param>
 public sealed record PropertyDefinition(
     string Name, ValueKind Kind, string Default, string Meaning, ValueList<string> Words = default,
-        string? Alias = null);
+        string? Alias = null, bool TakesList = false);
 
 /// <summary>Defines all cluster options, meta attributes and operation attributes, with their defaults and
 /// descriptions. The readers, the validation and reference.conf all use these tables. The names follow
@@ -81,7 +82,8 @@ public static class PropertyCatalog
         new("priority-fencing-delay", ValueKind.Duration, "0",
             "Delay before fencing the node whose resources have the higher total priority, so that it survives when two nodes try to fence each other"),
         new(ThirdPartiesOption.Name, ValueKind.Text, "", "IP addresses that a node pings to find out whether it can serve clients, or none. "
-            + "A node that gets no answer loses a fence race (default: the gateway and neighbors on the network of the virtual IPs)"),
+            + "A node that gets no answer loses a fence race (default: the gateway and neighbors on the network of the virtual IPs)",
+            TakesList: true),
         new(UnfencedPair.Option, ValueKind.Boolean, "false", "Whether one of two nodes continues when it loses the other, although fencing is disabled. "
             + "Resources then run twice while the nodes cannot reach each other"),
         new(StoreWitness.Option, ValueKind.Text, "", "A bucket that decides which of two nodes continues when they lose each other, "
@@ -136,9 +138,12 @@ public static class PropertyCatalog
         new("pe-warn-series-max", ValueKind.Integer, "5000", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
         new("pe-input-series-max", ValueKind.Integer, "4000", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
         new("access-admins", ValueKind.Text, "",
-            "Unix users (NAME) and groups (@NAME) that have full access. Users must also be in the group haclient. If all access-* options are empty, all members of haclient have full access"),
-        new("access-operators", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that may move, start, stop and clean up resources, drain nodes (standby), and confirm that a node is powered off"),
-        new("access-viewers", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that have read-only access, with secrets hidden"),
+            "Unix users (NAME) and groups (@NAME) that have full access. Users must also be in the group haclient. If all access-* options are empty, all members of haclient have full access",
+            TakesList: true),
+        new("access-operators", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that may move, start, stop and clean up resources, drain nodes (standby), and confirm that a node is powered off",
+            TakesList: true),
+        new("access-viewers", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that have read-only access, with secrets hidden",
+            TakesList: true),
         new("enable-acl", ValueKind.Boolean, "false", "Accepted for compatibility with Pacemaker configurations, but has no effect. To restrict access, use access-admins, access-operators and access-viewers instead"),
         new("cluster-ipc-limit", ValueKind.Integer, "500", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
         new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs for fencing. Leave this unset, and enable watchdog fencing with "

@@ -22,18 +22,27 @@ public static class ClusterTimeZone
         && (local.BaseUtcOffset != TimeSpan.Zero || local.SupportsDaylightSavingTime) && Find(local.Id) is not null
             ? local.Id : null;
 
-    /// <summary>Returns the zone's offset from UTC at a Unix time. The zone is that of the cluster option, or else the
-    /// one that most nodes have published, or else UTC.</summary>
-    public static TimeSpan OffsetAt(Cib cib, long now)
+    /// <summary>Returns this host's time zone, also if it has changed since the process started.</summary>
+    public static TimeZoneInfo ReadHostZone()
+    {
+        TimeZoneInfo.ClearCachedData();
+        return TimeZoneInfo.Local;
+    }
+
+    /// <summary>Returns the zone's offset from UTC at a Unix time.</summary>
+    public static TimeSpan OffsetAt(Cib cib, long now) => Of(cib).GetUtcOffset(
+        DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(now, 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds())));
+
+    /// <summary>Returns the zone of the cluster option, or else the one that most nodes have published, or else
+    /// UTC.</summary>
+    public static TimeZoneInfo Of(Cib cib)
     {
         var name = cib.Configuration.Property(Option) ?? cib.ImportedAttributes.GetValueOrDefault(Option)
             ?? cib.Status.Nodes.Select(state => state.Attributes.FindFirst(Attribute)?.Value).OfType<string>()
                 .GroupBy(zone => zone, StringComparer.Ordinal)
                 .OrderByDescending(same => same.Count()).ThenBy(same => same.Key, StringComparer.Ordinal)
                 .FirstOrDefault()?.Key;
-        var at = Math.Clamp(now, 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds());
-        return name is not null && Find(name) is { } zone
-            ? zone.GetUtcOffset(DateTimeOffset.FromUnixTimeSeconds(at)) : TimeSpan.Zero;
+        return (name is null ? null : Find(name)) ?? TimeZoneInfo.Utc;
     }
 
     /// <summary>Returns a CIB from a file with this host's zone as the default, as crm_simulate has it.</summary>

@@ -1,4 +1,3 @@
-using Ha.Hocon;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
@@ -14,7 +13,7 @@ internal static class AccessXml
     /// true.</summary>
     public static IEnumerable<NameValue> Read(CibScope scope, CibElement acls, string? enabled)
     {
-        if (HoconUnits.Boolean(enabled ?? "no") != true)
+        if (BooleanText.Parse(enabled ?? "no") != true)
         {
             scope.Warning("HA4004", acls, "the ACLs are ignored because enable-acl is not true");
             return [];

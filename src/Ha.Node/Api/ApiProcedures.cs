@@ -5,6 +5,7 @@ using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Health;
 using Ha.InformationBase.Model;
+using Ha.Policy;
 using Ha.Resources.Agents;
 using Microsoft.AspNetCore.Http;
 
@@ -76,10 +77,17 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
             return false;
         }
 
+        var zone = request.At is null ? TimeZoneInfo.Utc : ClusterTimeZone.ReadHostZone();
+        if (ScheduledProcedure.WithDelay(request, TimeProvider.System.GetUtcNow(), zone) is not { } timed)
+        {
+            await Refuse(context, ExitCode.Usage, $"'{UserText.Printable(request.At!)}' is not a time. Use a form such as {TimeText.FutureForms}.");
+            return true;
+        }
+
         var process = ApiServer.PeerOf(context) is { ProcessId: > 0 and var id } ? $"{id}" : "";
         var requester = new Requester(user, process, HostBoot.CurrentName);
         var decision = ProcedureRequestRules.Decide(
-            new HealthInput(view, plans.Of(view, now), now, node.Local), request, requester);
+            new HealthInput(view, plans.Of(view, now), now, node.Local), timed, requester);
         if (decision.Procedure is not { } procedure)
         {
             await Refuse(context, decision.Code, decision.Text);

@@ -1,5 +1,7 @@
 using System.Globalization;
 using Ha.Api;
+using Ha.InformationBase.Model;
+using Ha.Policy;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Node.Api;
@@ -35,17 +37,24 @@ internal sealed class ApiQuery(IQueryCollection query)
     /// <summary>Returns a boolean parameter, or false if it is missing or invalid.</summary>
     public bool Flag(string name)
     {
-        switch (Text(name))
+        var text = Text(name);
+        if (text is not null && BooleanText.Parse(text) is null)
         {
-            case null or "false":
-                return false;
-            case "true":
-                return true;
-            case var text:
-                Fail($"The query parameter '{name}' must be true or false, not '{UserText.Printable(text)}'.");
-                return false;
+            Fail($"The query parameter '{name}' must be true or false, not '{UserText.Printable(text)}'.");
         }
+
+        return BooleanText.IsTrue(text);
     }
+
+    /// <summary>Returns the start of a past period, or null if it is missing or invalid.</summary>
+    public DateTimeOffset? Since(string name) => Time(name, TimeText.Since);
+
+    /// <summary>Returns a past time or the end of a past period, or null if it is missing or invalid.</summary>
+    public DateTimeOffset? Until(string name) => Time(name, TimeText.Until);
+
+    /// <summary>Returns the past time that the parameter at or atMs asks for, or null.</summary>
+    public DateTimeOffset? Moment() =>
+        Until("at") ?? (Number("atMs") is { } at ? DateTimeOffset.FromUnixTimeMilliseconds(at) : null);
 
     /// <summary>Returns a string parameter, or null if it is missing.</summary>
     public string? Text(string name)
@@ -68,6 +77,22 @@ internal sealed class ApiQuery(IQueryCollection query)
         {
             Fail($"The query parameter '{UserText.Printable(name)}' is unknown, so nothing was changed. This request accepts {string.Join(" and ", _read)}.");
         }
+    }
+
+    private DateTimeOffset? Time(string name, Func<string, DateTimeOffset, TimeZoneInfo, DateTimeOffset?> parse)
+    {
+        if (Text(name) is not { } text)
+        {
+            return null;
+        }
+
+        var time = parse(text, TimeProvider.System.GetUtcNow(), ClusterTimeZone.ReadHostZone());
+        if (time is null)
+        {
+            Fail($"The query parameter '{name}' must be a time in the past, not '{UserText.Printable(text)}'. Use a form such as {TimeText.PastForms}.");
+        }
+
+        return time;
     }
 
     private void Fail(string text) => Error = Error.Length == 0 ? text : Error;

@@ -22,7 +22,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
     {
         var name = context.Request.RouteValues["name"] as string ?? "";
         var query = new ApiQuery(context.Request.Query);
-        var (on, isPromoted, at) = (query.Text("on"), query.Flag("promoted"), query.Number("atMs"));
+        var (on, isPromoted, at) = (query.Text("on"), query.Flag("promoted"), query.Moment());
         if (query.Error.Length > 0)
         {
             await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error);
@@ -44,7 +44,7 @@ internal sealed class ApiWhy(INodeGateway node, PlanCache plans, Func<long> now)
             return;
         }
 
-        var moment = DateTimeOffset.FromUnixTimeMilliseconds(at.Value);
+        var moment = at.Value;
         var then = await PastState.At(node, moment, context.RequestAborted);
         if (then.Cib is not { } cib)
         {

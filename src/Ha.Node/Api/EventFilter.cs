@@ -57,5 +57,6 @@ internal sealed record EventFilter(
     private bool Matches(EventReply item, HashSet<string> members) =>
         (Node ?? item.Node) == item.Node
         && ((Resource ?? item.Resource) == item.Resource || members.Contains(InstanceId.ResourceOf(item.Resource ?? "")))
-        && (Kind ?? item.Kind) == item.Kind && (Transition ?? item.Transition) == item.Transition;
+        && (Kind is null || Kind.Equals(item.Kind, StringComparison.OrdinalIgnoreCase))
+        && (Transition is null || Transition.Equals(item.Transition, StringComparison.OrdinalIgnoreCase));
 }

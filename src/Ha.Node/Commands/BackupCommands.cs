@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.IO.Compression;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli;
@@ -28,11 +29,11 @@ internal static class BackupCommands
     {
         try
         {
-            using var stream = File.OpenRead(path);
-            var (backup, error) = BackupFile.Read(ClusterFileInput.ReadBounded(stream, path, MaxBytes));
+            var (backup, error) = BackupFile.Read(BytesOf(path));
             if (backup is null)
             {
-                call.Fail(ExitCode.BadData, $"{path} {error}. This backup cannot be restored.");
+                call.Fail(ExitCode.BadData, $"{path} {error}. " + (error == BackupFile.NoBackup
+                    ? "If it is a backup that was packed or encrypted later, unpack it first." : "This backup cannot be restored."));
             }
             else if (backup.Node is null)
             {
@@ -41,7 +42,8 @@ internal static class BackupCommands
 
             return backup;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e) when (
+            e is IOException or UnauthorizedAccessException or ArgumentException or InvalidDataException)
         {
             call.Fail(ExitCode.BadData, $"Cannot read {path}: {e.Message}");
             return null;
@@ -53,11 +55,25 @@ internal static class BackupCommands
         .Select(file => (File: file, Path: PathOf(settings, config, file))).Where(place => !File.Exists(place.Path))
         .Select(place => RestoreFile(place.File, place.Path)).FirstOrDefault(error => error.Length > 0) ?? "";
 
+    private static byte[] BytesOf(string path)
+    {
+        using var stream = Directory.Exists(path)
+            ? throw new IOException("it is a directory. Name the archive in it.") : File.OpenRead(path);
+        var bytes = ClusterFileInput.ReadBounded(stream, path, MaxBytes);
+        if (bytes is not [0x1f, 0x8b, ..])
+        {
+            return bytes;
+        }
+
+        using var unpacked = new GZipStream(new MemoryStream(bytes), CompressionMode.Decompress);
+        return ClusterFileInput.ReadBounded(unpacked, path, MaxBytes);
+    }
+
     private static Command Create()
     {
         var file = new Argument<string>("file")
         {
-            Description = "The archive to write, readable only by root (default: ha-CLUSTER.tar)",
+            Description = "The archive to write, readable only by root, or a directory for it (default: ha-CLUSTER.tar)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var config = ClusterCommands.Config();
@@ -95,7 +111,7 @@ internal static class BackupCommands
             }
 
             var name = cib.Configuration.ClusterName is { Length: > 0 } cluster ? cluster : "cluster";
-            var path = parsed.GetValue(file) ?? $"ha-{name}.tar";
+            var path = PrivateFile.PathOf(parsed.GetValue(file), $"ha-{name}.tar");
             if (IsOtherFile(path))
             {
                 return call.Fail(ExitCode.Refused, $"{path} exists and is not a tar archive, so the backup does not overwrite it. Choose another name, or move the file.");
@@ -152,7 +168,7 @@ internal static class BackupCommands
 
     private static Command Restore()
     {
-        var file = new Argument<string>("file") { Description = "An archive that 'ha backup' created" };
+        var file = new Argument<string>("file") { Description = "An archive that 'ha backup' created; it may be compressed with gzip" };
         var host = new Option<bool>("--host")
         {
             Description = "Restore this node's local files (such as node.conf, nodes.conf and the cluster key) and secrets instead of the cluster configuration; works while ha is stopped",

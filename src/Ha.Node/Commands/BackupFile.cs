@@ -12,10 +12,12 @@ namespace Ha.Node.Commands;
 /// releases ignore it. Their archives have none, and are checked as far as their content allows.</remarks>
 internal static class BackupFile
 {
+    /// <summary>The error for a file of another kind.</summary>
+    public const string NoBackup = "is not an archive that 'ha backup' created";
+
     /// <summary>The maximum size of a file read from the archive.</summary>
     private const long MaxBytes = 64 * 1024 * 1024;
     private const int MaxEntries = 10_000;
-    private const string NoBackup = "is not an archive that 'ha backup' created";
     private const string ConfigurationEntry = "configuration";
     private const string ManifestEntry = "manifest";
     private const string NodePrefix = "# node ";

@@ -140,7 +140,7 @@ internal static class ClusterRestoreCommand
 
         call.Note($"Restored the cluster in maintenance mode. This host is {self}. {await SetupSteps.StartDaemon(call, config, cancel)}");
         if (files.Exists(file => file is { Place: BackupLocation.Host, Name: "cluster.conf" }
-            && System.Text.Encoding.UTF8.GetString(file.Bytes) != backup.Change.SourceText))
+            && Hocon.BomText.Of(file.Bytes) != backup.Change.SourceText))
         {
             call.Note("The restored cluster uses the configuration that was active when the backup was made. The backup's copy of cluster.conf differs from that configuration. "
                 + "That copy was restored too, unless this host already had a cluster.conf. "

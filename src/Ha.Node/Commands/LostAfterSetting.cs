@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Api;
+using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
@@ -49,7 +50,7 @@ internal static partial class LostAfterSetting
     public static Command Set()
     {
         var name = new Argument<string>("setting") { Description = "The setting to change" };
-        name.AcceptOnlyFromAmong(LostAfterOption.Name, PortSetting.Name);
+        name.AcceptKeywords(LostAfterOption.Name, PortSetting.Name);
         var value = new Argument<string>("value") { Description = "For lost-after, how long a node may be silent before it counts as failed, such as 8s. For port, the TCP port for cluster communication" };
         return MemberSession.Run(
             new Command("set", "Change lost-after or the port on all nodes while the cluster runs") { name, value },

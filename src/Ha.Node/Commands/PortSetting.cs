@@ -1,6 +1,7 @@
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Health.Facts;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosts;
 
 namespace Ha.Node.Commands;
@@ -18,7 +19,7 @@ internal static class PortSetting
     public static async Task<int> Set(MemberSession session, string text)
     {
         var call = session.Call;
-        if (PortChange.Parse(text) is not { } port)
+        if (AddressText.ParsePort(text) is not { } port)
         {
             return call.Fail(ExitCode.Usage, $"The port must be a number from 1 to {ushort.MaxValue}.");
         }

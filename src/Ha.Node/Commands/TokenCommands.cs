@@ -36,7 +36,7 @@ internal static class TokenCommands
             Description = "Set the user's role: viewer (read only), operator (can also start, stop, move and clean up resources) or admin (can do everything)",
             DefaultValueFactory = _ => "viewer",
         };
-        role.AcceptOnlyFromAmong("viewer", "operator", "admin");
+        role.AcceptKeywords("viewer", "operator", "admin");
         var length = Arguments.DurationOption("--for", "Set how long the token is valid, up to ten years (default 90d)", Arguments.MaxDays);
         var same = new Option<bool>("--same") { Description = "Read an existing sign-in token from standard input instead of creating one" };
         var dryRun = Arguments.DryRun();

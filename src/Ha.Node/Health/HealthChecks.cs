@@ -2,6 +2,7 @@ using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Databases;
 using Ha.Health.Facts;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 
 namespace Ha.Node.Health;
@@ -81,13 +82,12 @@ internal static class HealthChecks
             return true;
         }
 
-        var unit = limit.TrimStart("0123456789".ToCharArray());
-        var power = unit is "" or "s"
-            ? 0 : Array.IndexOf(["B", "KB", "MB", "GB", "TB"], unit.Trim().ToUpperInvariant());
-        return power >= 0 && long.TryParse(limit[..^unit.Length], null, out var number)
-            && long.TryParse(
-                database.Published(self, unit == "s" ? DatabaseNames.Lag : DatabaseNames.LagBytes), null, out var lag)
-            && lag <= number * Math.Pow(1024, power);
+        // Patroni's units are all powers of two, as K, M and G alone are here.
+        var (attribute, most) = limit != "0" && HoconUnits.Duration(limit) is { } time
+            ? (DatabaseNames.Lag, time.TotalSeconds)
+            : (DatabaseNames.LagBytes,
+                HoconUnits.TrySize(limit.TrimEnd('B', 'b'), out var bytes).Length == 0 ? bytes : -1);
+        return long.TryParse(database.Published(self, attribute), null, out var lag) && lag <= most;
     }
 
     // A node without quorum keeps its roles until it gives them up itself, because no other node takes them over before

@@ -1,8 +1,8 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Ha.Api.Replies;
 using Ha.Engine;
+using Ha.InformationBase.Model;
 using Ha.Node.Hosting;
 using Ha.Node.Settings;
 
@@ -31,13 +31,9 @@ internal sealed class PortChange(NodeSettings settings)
     private readonly Lock _gate = new();
     private List<Socket> _listeners = [];
 
-    /// <summary>Returns a TCP port, or null if the text is not one.</summary>
-    public static int? Parse(string text) =>
-        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : null;
-
     public async Task<HostAnswer> Step(HostRequest request, CancellationToken cancel)
     {
-        if (request.Words is not [var word] || Parse(word) is not { } port
+        if (request.Words is not [var word] || AddressText.ParsePort(word) is not { } port
             || new PeerClient(settings).ReadNodes() is not { } list
             || list.Nodes.FirstOrDefault(node => node.Name == settings.Name) is not { } own)
         {

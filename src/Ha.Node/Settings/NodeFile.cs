@@ -61,7 +61,7 @@ internal static class NodeFile
             (settings, value) => settings with { ToolDirectory = value }),
         new("allow-plaintext-ring", "Let the ha daemon start even if corosync traffic is unencrypted. Anyone on the cluster network can then control the cluster",
             "false", Kind.Boolean,
-            (settings, value) => settings with { AllowPlaintextRing = HoconUnits.Boolean(value) == true }),
+            (settings, value) => settings with { AllowPlaintextRing = BooleanText.Parse(value) == true }),
         new("log-level", "The log level: info or debug",
             "info", Kind.LogLevel,
             (settings, value) => settings with { Debug = value == "debug" }),
@@ -89,7 +89,7 @@ internal static class NodeFile
             "false", Kind.Boolean,
             (settings, value) => settings with
             {
-                Metrics = settings.Metrics with { IsEncrypted = HoconUnits.Boolean(value) == true },
+                Metrics = settings.Metrics with { IsEncrypted = BooleanText.Parse(value) == true },
             }),
         new("metrics.otlp", "The URL of an OpenTelemetry collector to push metrics to, such as \"http://127.0.0.1:4318/v1/metrics\"",
             "none", Kind.Collector,
@@ -227,14 +227,22 @@ internal static class NodeFile
             return settings;
         }
 
-        if (ValueError(known.Kind, scalar.Text) is { } wrong)
+        var text = KeywordText.Parse(scalar.Text, KeywordsOf(known)) ?? scalar.Text;
+        if (ValueError(known.Kind, text) is { } wrong)
         {
             diagnostics.Error("HA3004", scalar.At, $"'{name}' {wrong}");
             return settings;
         }
 
-        return known.Apply(settings, scalar.Text);
+        return known.Apply(settings, text);
     }
+
+    private static string[] KeywordsOf(Key key) => key.Kind switch
+    {
+        Kind.Engine => ["auto", "embedded", "corosync"],
+        Kind.LogLevel => ["info", "debug"],
+        _ => key.Default == "none" ? ["none"] : [],
+    };
 
     private static string? ValueError(Kind kind, string text) => kind switch
     {
@@ -246,7 +254,7 @@ internal static class NodeFile
             $"is '{text}', which is not valid; write a path such as /dev/watchdog, or the value 'none' to use no watchdog",
         Kind.File when text != "none" && (!text.StartsWith('/') || text.Any(char.IsControl)) =>
             $"is '{text}', which is not valid; write the absolute path of a PEM file for the web UI's TLS, such as /etc/ha/page.pem, or the value 'none'",
-        Kind.Boolean when HoconUnits.Boolean(text) is null => $"is '{text}', which is not valid; write true or false",
+        Kind.Boolean when BooleanText.Parse(text) is null => $"is '{text}', which is not valid; write true or false",
         Kind.Count when !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             || count > MaxCount => $"is '{text}', which is not valid; write a whole number up to {MaxCount}",
         Kind.Engine when text is not ("auto" or "embedded" or "corosync") =>
@@ -269,11 +277,7 @@ internal static class NodeFile
         _ => null,
     };
 
-    private static TimeSpan DurationOf(string text)
-    {
-        HoconUnits.TryDuration(text, null, out var span);
-        return span;
-    }
+    private static TimeSpan DurationOf(string text) => HoconUnits.Duration(text)!.Value;
 
     private sealed record Key(
         string Name, string Meaning, string Default, Kind Kind, Func<NodeSettings, string, NodeSettings> Apply);

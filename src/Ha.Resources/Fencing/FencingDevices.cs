@@ -1,4 +1,3 @@
-using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
@@ -247,6 +246,6 @@ public static class FencingDevices
 
     // Timers accept at most about 24 days, and no fencing takes longer than one.
     private static TimeSpan? Seconds(string? text) =>
-        text is null || !(IntervalText.TryParse(text, out var length) || HoconUnits.TryDuration(text, "s", out length).Length == 0)
+        text is null || !IntervalText.TryParse(text, out var length)
             ? null : TimeSpan.FromTicks(Math.Clamp(length.Ticks, 0, TimeSpan.TicksPerDay));
 }

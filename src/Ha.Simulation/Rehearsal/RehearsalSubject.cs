@@ -1,5 +1,5 @@
 using Ha.Actors.Messaging;
-using System.Globalization;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Fencing;
 
@@ -124,30 +124,7 @@ public sealed record RehearsalSubject
 
     /// <summary>Parses a duration from the configuration file, where a bare number means seconds. Returns null if the
     /// text is not a duration.</summary>
-    public static TimeSpan? ParseDuration(string? text)
-    {
-        if (string.IsNullOrWhiteSpace(text))
-        {
-            return null;
-        }
-
-        var end = text.AsSpan().IndexOfAnyExcept("0123456789.");
-        var digits = end < 0 ? text : text[..end];
-        if (!double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
-        {
-            return null;
-        }
-
-        return (end < 0 ? "" : text[end..].Trim()) switch
-        {
-            "" or "s" or "sec" or "seconds" => TimeSpan.FromSeconds(number),
-            "ms" or "msec" => TimeSpan.FromMilliseconds(number),
-            "m" or "min" or "minutes" => TimeSpan.FromMinutes(number),
-            "h" or "hr" or "hours" => TimeSpan.FromHours(number),
-            "d" or "days" => TimeSpan.FromDays(number),
-            _ => null,
-        };
-    }
+    public static TimeSpan? ParseDuration(string? text) => HoconUnits.Duration(text, "s");
 
     private static IEnumerable<RehearsedResource> Read(Configuration configuration, Resource resource)
     {

@@ -50,7 +50,8 @@ internal static partial class KeepalivedValidation
         return paths;
     }
 
-    private static KeepalivedStatement? SourceOf((string? Root, string? Section, string? Item) path, KeepalivedFile file)
+    private static KeepalivedStatement? SourceOf(
+        (string? Root, string? Section, string? Item) path, KeepalivedFile file)
     {
         if (path.Root == "balancers")
         {

@@ -1,5 +1,7 @@
 using System.Formats.Tar;
+using System.IO.Compression;
 using System.Text;
+using Ha.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -65,6 +67,24 @@ public sealed class BackupTests : IDisposable
     public void Another_file_is_refused_in_words(string text) =>
         Assert.StartsWith(
             "is not an archive", BackupFile.Read(Encoding.UTF8.GetBytes(text)).Error, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_backup_goes_into_a_directory_and_is_read_after_gzip()
+    {
+        var path = PrivateFile.PathOf(_folder, "ha-t.tar");
+        Assert.Equal((Path.Combine(_folder, "ha-t.tar"), "b.tar"), (path, PrivateFile.PathOf("b.tar", "ha-t.tar")));
+        using (var packed = new GZipStream(File.Create(path), CompressionLevel.Fastest))
+        {
+            packed.Write(BackupFile.Of(Cib.Empty, "/nowhere", "/nowhere", DateTimeOffset.UnixEpoch));
+        }
+
+        Task<(int, string, string)> Restore(string file) =>
+            CommandLine.Run(null, "restore", file, "--socket", "/nonexistent/api.sock");
+        Assert.Equal(ExitCode.Unreachable, (await Restore(path)).Item1);
+        Assert.Contains("is a directory", (await Restore(_folder)).Item3, StringComparison.Ordinal);
+        File.WriteAllBytes(path, [0xfd, .. "7zXZ"u8, .. new byte[2000].Select(_ => (byte)7)]);
+        Assert.Contains("unpack it first", (await Restore(path)).Item3, StringComparison.Ordinal);
+    }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

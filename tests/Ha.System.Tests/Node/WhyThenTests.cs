@@ -87,7 +87,7 @@ public sealed class WhyThenTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("yesterday")]
+    [InlineData("tomorrow")]
     [InlineData("2999-01-01")]
     [InlineData("03:12:05.")]
     public async Task What_is_no_moment_of_the_past_is_refused(string at)

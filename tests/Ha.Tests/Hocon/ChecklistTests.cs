@@ -57,7 +57,7 @@ public sealed partial class ChecklistTests
             """);
         var primitive = (Primitive)file.Configuration!.Resources.Single();
         Assert.Equal(word, primitive.Parameters[0].Values.Single(pair => pair.Name == "fake").Value);
-        Assert.Equal(expected, HoconUnits.Boolean(primitive.Meta[0].Values.Single().Value!));
+        Assert.Equal(expected, BooleanText.Parse(primitive.Meta[0].Values.Single().Value!));
     }
 
     // One file must say the same on every node: the environment counts only by name, and only where that is said.

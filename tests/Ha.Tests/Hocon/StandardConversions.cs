@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Hocon;
 
@@ -9,7 +10,7 @@ internal static class StandardConversions
 {
     /// <summary>Converts true, false, yes, no, on or off to a boolean; null for anything else.</summary>
     public static bool? AsBoolean(this HoconValue? value) =>
-        value.AsText() is { } text ? HoconUnits.Boolean(text) : null;
+        value.AsText() is { } text ? BooleanText.Parse(text) : null;
 
     /// <summary>Converts to an integer, accepting strings and values such as 3.0; null for anything else or on
     /// overflow.</summary>

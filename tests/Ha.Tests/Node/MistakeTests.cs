@@ -31,6 +31,7 @@ public sealed class MistakeTests
     [InlineData("status --timeout 100d", "--timeout '100d' is too long. The limit is 24d")]
     [InlineData("pause --wait soon", "--wait 'soon' is not a duration")]
     [InlineData("events --since yesterday", "--since 'yesterday' is not a duration")]
+    [InlineData("token add ana --role root", "--role must be one of viewer, operator, admin, not 'root'.")]
     [InlineData("apply --expect-rev many", "'many'")]
     [InlineData("completion tcsh", "'tcsh'")]
     [InlineData("help nodd", "Unknown command 'ha nodd'. Did you mean node?")]
@@ -41,6 +42,13 @@ public sealed class MistakeTests
         Assert.Equal("", output);
         Assert.Contains(text, error, StringComparison.Ordinal);
         Assert.Contains("usage: ha", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_keyword_in_capitals_is_no_mistake()
+    {
+        var (code, output, _) = await CommandLine.Run(null, "completion", "Bash");
+        Assert.Equal((ExitCode.Ok, (await CommandLine.Run(null, "completion", "bash")).Item2), (code, output));
     }
 
     [Fact]

@@ -69,7 +69,7 @@ internal sealed class BooleanOpForm : ValueForm<bool>
     public override bool Read(CibScope scope, CibElement element, string name)
     {
         var text = element[name];
-        if (text is not null && ImportedValues.WordOf(text, Words) is null)
+        if (text is not null && KeywordText.Parse(text, Words) is null)
         {
             scope.Warning("HA4023", element, $"its {name} '{text}' is invalid and is treated as 'and'", "use 'and' or 'or'");
         }

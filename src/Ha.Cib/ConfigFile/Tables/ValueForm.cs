@@ -108,7 +108,7 @@ internal sealed class RoleForm() : WordForm(["Started", "Stopped", "Promoted", "
     public static readonly string[] All = ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"];
 
     /// <summary>Returns the modern name of a role; null if the text is not a role.</summary>
-    public static string? Normalize(string text) => ImportedValues.WordOf(text, All) switch
+    public static string? Normalize(string text) => KeywordText.Parse(text, All) switch
     {
         "Master" => "Promoted",
         "Slave" => "Unpromoted",

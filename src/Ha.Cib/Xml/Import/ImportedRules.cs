@@ -13,7 +13,7 @@ internal static class ImportedRules
         && rule.Expressions.All(expression => expression switch
         {
             Rule inner => IsSupported(inner),
-            AttributeExpression one => ImportedValues.WordOf(one.Operation, ComparisonForm.All) is not null
+            AttributeExpression one => KeywordText.Parse(one.Operation, ComparisonForm.All) is not null
                 && (one.Value is not null || one.Operation.EndsWith("defined", StringComparison.OrdinalIgnoreCase)),
             DateExpression one => one.Start is not null || one.End is not null || one.Specification is not null,
             ResourceExpression one => one.Class is not null || one.Provider is not null || one.Type is not null,

@@ -65,10 +65,6 @@ internal static class ImportedValues
         return values.ToValueMap(pair => pair.Name, pair => pair.Value!);
     }
 
-    /// <summary>Returns the keyword that matches the text, ignoring case; null if none matches.</summary>
-    public static string? WordOf(string text, IEnumerable<string> words) =>
-        words.FirstOrDefault(word => word.Equals(text, StringComparison.OrdinalIgnoreCase));
-
     private static void AddPair(
         NameValue pair, IReadOnlyList<PropertyDefinition>? catalog, string owner, List<NameValue> values,
         ImportNotes notes)
@@ -142,7 +138,7 @@ internal static class ImportedValues
             case ValueKind.Score:
                 return Score.TryParse(trimmed, out var score) ? score.ToString() : null;
             case ValueKind.Word:
-                return WordOf(trimmed, definition.Words);
+                return KeywordText.Parse(trimmed, definition.Words);
             default:
                 return text;
         }

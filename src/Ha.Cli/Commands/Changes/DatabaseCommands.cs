@@ -132,7 +132,7 @@ internal static class DatabaseCommands
     {
         var target = Arguments.Name("node", "The node");
         var mark = new Argument<string>("mark") { Description = "What to exclude the node from: 'no-promote' for promotion, 'no-sync' for synchronous replication and promotion, or 'no-reads' for serving reads" };
-        mark.AcceptOnlyFromAmong("no-promote", "no-sync", "no-reads");
+        mark.AcceptKeywords("no-promote", "no-sync", "no-reads");
         var off = new Option<bool>("--off") { Description = "Remove the exclusion" };
         var flags = new ChangeFlags();
         var command = new Command("mark", "Exclude a node's databases from promotion, synchronous replication or serving reads") { target, mark, off };

@@ -111,14 +111,14 @@ internal static class ConfigCommands
             DefaultValueFactory = _ => "cib",
         };
         form.HelpName = "FORMAT";
-        form.AcceptOnlyFromAmong("cib", "conf");
+        form.AcceptKeywords("cib", "conf");
         var version = new Option<string>("--for")
         {
             Description = "Write the XML for this Pacemaker version: 3.0 or 2.1",
             DefaultValueFactory = _ => "3.0",
         };
         version.HelpName = "VERSION";
-        version.AcceptOnlyFromAmong("3.0", "2.1");
+        version.AcceptKeywords("3.0", "2.1");
         var output = new Option<string?>("--out") { Description = "Write the result to this file, readable only by its owner" };
         var command = new Command("export", "Export the configuration as Pacemaker XML or as a single cluster.conf") { file, form, version, output };
         command.SetAction(async (parsed, cancel) =>

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Completions;
 using System.Data.Common;
 using Ha.Api;
 using Ha.Api.Replies;
@@ -57,14 +56,7 @@ internal sealed class TestCommand(CommandRoot root)
 
     private Command Failover()
     {
-        _kind.CompletionSources.Add(_ => KindNames.Select(name => new CompletionItem(name)));
-        _kind.Validators.Add(result =>
-        {
-            if (result.Tokens is [{ Value: var word }] && !KindNames.Contains(word))
-            {
-                result.AddError($"--kind must be one of {string.Join(", ", KindNames)}, not '{word}'.");
-            }
-        });
+        _kind.AcceptKeywords([.. KindNames]);
         var command = new Command("failover", "Measure the outage of a TCP, HTTP or database service, and verify that a database loses no writes")
         {
             _host, _kind, _port, _database, _user, _length, _writers, _readers, _pause, _attempt, _settle, _run, _after,

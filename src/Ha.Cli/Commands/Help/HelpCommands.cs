@@ -141,7 +141,7 @@ internal static class HelpCommands
     private static Command Completion()
     {
         var shell = new Argument<string>("shell") { Description = "The shell: bash, zsh or fish" };
-        shell.AcceptOnlyFromAmong([.. s_scripts.Keys.Order(StringComparer.Ordinal)]);
+        shell.AcceptKeywords([.. s_scripts.Keys.Order(StringComparer.Ordinal)]);
         var command = new Command("completion", "Print a shell completion script") { shell };
         command.SetAction(parsed =>
         {

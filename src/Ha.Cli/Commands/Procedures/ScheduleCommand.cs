@@ -9,16 +9,14 @@ namespace Ha.Cli.Commands.Procedures;
 /// <summary>The <c>ha db schedule</c> command.</summary>
 internal static class ScheduleCommand
 {
-    private const int DaySeconds = 24 * 3600;
-
     public static Command Create()
     {
         var action = new Argument<string>("action") { Description = "switchover, or restart for a rolling restart" };
-        action.AcceptOnlyFromAmong("switchover", "restart");
+        action.AcceptKeywords("switchover", "restart");
         var name = Arguments.Name("resource", "The database resource");
         var time = new Argument<string>("time")
         {
-            Description = "When to begin, in UTC unless you add an offset: 03:00, 2026-02-28T03:00+01:00, or 90m for 90 minutes from now",
+            Description = $"When to begin, in this host's time zone unless you name another: {TimeText.FutureForms}",
         };
         var to = new Option<string?>("--to") { Description = "The node of the new primary, for a switchover" };
         var (dryRun, reason) = (Arguments.DryRun(), Arguments.Reason());
@@ -29,15 +27,15 @@ internal static class ScheduleCommand
         command.SetAction(async (parsed, cancel) =>
         {
             var (call, text) = (CommandRoot.InvocationOf(parsed), parsed.GetRequiredValue(time));
-            if (DelayOf(text, TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()) is not { } delay)
+            if (TimeText.Next(text, TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local) is not { } at)
             {
-                return call.Fail(ExitCode.Usage, $"'{UserText.Printable(text)}' is not a time. Use a form such as 03:00, 2026-02-28T03:00+01:00 or 90m.");
+                return call.Fail(ExitCode.Usage, $"'{UserText.Printable(text)}' is not a time. Use a form such as {TimeText.FutureForms}.");
             }
 
             var kind = parsed.GetValue(action) == "restart" ? ScheduledProcedure.Restart : ScheduledProcedure.Switchover;
             var request = new ProcedureRequest(
                 ProcedureRequest.Start, $"{kind.Name}/{parsed.GetRequiredValue(name)}", parsed.GetValue(dryRun),
-                Reason: parsed.GetValue(reason), DelaySeconds: delay, To: parsed.GetValue(to));
+                Reason: parsed.GetValue(reason), To: parsed.GetValue(to), At: TimeText.Show(at, TimeZoneInfo.Utc));
             var (answer, error) = await new ProcedureClient(call, cancel).Send(request);
             if (answer is null)
             {
@@ -50,21 +48,5 @@ internal static class ScheduleCommand
             return ExitCode.Ok;
         });
         return command;
-    }
-
-    /// <summary>Returns the seconds until a time, or null if the text is none. A time of day is its next
-    /// occurrence.</summary>
-    internal static long? DelayOf(string text, long now)
-    {
-        if (Arguments.Duration(text) is { } duration)
-        {
-            // A bare number could also be meant as an hour.
-            return char.IsAsciiDigit(text[^1]) ? null : (long)Math.Ceiling(duration.TotalSeconds);
-        }
-
-        var normalized = text.Trim().Replace(' ', 'T');
-        var delay = SimulationTime.Parse(normalized, now) - now;
-        var isTimeAlone = normalized.Contains(':') && !normalized.Contains('T');
-        return isTimeAlone ? ((delay % DaySeconds) + DaySeconds) % DaySeconds : delay;
     }
 }

@@ -12,6 +12,7 @@ using Ha.Cli.Commands.Config;
 using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
+using Ha.Policy;
 
 namespace Ha.Cli.Commands.Queries;
 
@@ -54,29 +55,25 @@ internal static partial class ReportCommand
     {
         var file = new Argument<string>("file")
         {
-            Description = "The archive to write (default: ha-report-HOST.tar.gz)",
+            Description = "The archive to write, or a directory for it (default: ha-report-HOST.tar.gz)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var from = new Option<string>("--from") { HelpName = "TIME", Description = "Include events and journal entries from this time on, such as 2h (two hours ago), 03:12 or 2026-02-28T03:12 (UTC)" };
-        var to = new Option<string>("--to") { HelpName = "TIME", Description = "Include events and journal entries up to this time (default: now)" };
+        var from = new PastTimeOption("--from", $"Include events and journal entries from this time on, such as {TimeText.PastForms}", TimeText.Since);
+        var to = new PastTimeOption("--to", "Include events and journal entries up to this time (default: now)", TimeText.Until);
         var local = new Option<bool>("--local") { Description = "Collect from this node only" };
         var command = new Command("report", "Create a support bundle (an archive of diagnostic data) for all nodes, with secrets removed") { file, from, to, local };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
-            var now = TimeProvider.System.GetUtcNow();
-            string?[] given = [parsed.GetValue(from), parsed.GetValue(to)];
-            var times = given.Select(text => text is null ? null : PastTimeParser.Parse(text, now)).ToArray();
-            if (given.Where((text, index) => text is not null && times[index] is null).Any() || times[0] > times[1])
+            var (start, end) = (from.In(parsed), to.In(parsed));
+            if (start > end)
             {
-                return call.Fail(ExitCode.Usage, "--from and --to must be times in the past, and --from must not be later than --to. Use a form such as 2h (two hours ago), 03:12 or 2026-02-28T03:12 (UTC).");
+                return call.Fail(ExitCode.Usage, "--from must not be later than --to.");
             }
 
-            // A time without a fraction means the end of its second, but a range includes the whole first second.
-            var start = times[0]?.AddTicks(-(times[0]!.Value.Ticks % TimeSpan.TicksPerSecond));
-            var parts = await Collect(call, runCommand, start, times[1], cancel);
-            var (answers, notes) = parsed.GetValue(local) ? ([], "") : await AddOtherNodes(call, parts, [start, times[1]], cancel);
-            var path = parsed.GetValue(file) ?? $"ha-report-{Environment.MachineName}.tar.gz";
+            var parts = await Collect(call, runCommand, start, end, cancel);
+            var (answers, notes) = parsed.GetValue(local) ? ([], "") : await AddOtherNodes(call, parts, [start, end], cancel);
+            var path = PrivateFile.PathOf(parsed.GetValue(file), $"ha-report-{Environment.MachineName}.tar.gz");
             if (PrivateFile.Write(path, Pack(parts)) is { Length: > 0 } error)
             {
                 return call.Fail(ExitCode.Failed, $"Cannot write {path}: {error}");

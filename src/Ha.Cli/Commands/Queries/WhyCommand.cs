@@ -24,7 +24,7 @@ internal static class WhyCommand
 
     private static readonly Option<string?> s_at = new("--at", "-t")
     {
-        Description = "Explain the state at a past time (UTC), such as 03:12:05, 2026-02-28T03:12, or 20m for 20 minutes ago. With --cib, this only sets the time at which time-based rules are evaluated",
+        Description = "Explain the state at a past time, such as 03:12:05, 'yesterday 16:00', or 20m for 20 minutes ago. With --cib, this only sets the time at which time-based rules are evaluated",
     };
 
     private static readonly Option<string[]> s_allow = new("--allow-env")
@@ -47,11 +47,10 @@ internal static class WhyCommand
     private static async Task<int> InCluster(Invocation call, ParseResult parsed, CancellationToken cancel)
     {
         var at = parsed.GetValue(s_at);
-        var moment = at is null ? null : PastTimeParser.Parse(at, Clock());
+        var moment = at is null ? null : TimeText.Until(at, TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local);
         if (at is not null && moment is null)
         {
-            return call.Fail(ExitCode.Usage, $"--at '{UserText.Printable(at)}' is not a time in the past, or its format is not recognized. Use a form such as "
-                + "03:12:05 (UTC), 2026-02-28T03:12 or 20m (20 minutes ago).");
+            return call.Fail(ExitCode.Usage, PastTimeOption.Refusal("--at", at));
         }
 
         using var client = call.Connect();
@@ -71,13 +70,6 @@ internal static class WhyCommand
     }
 
     private static Func<WhyReply, string> TextFor(Invocation call) => call.Verbose ? WhyText.Verbose : WhyText.Of;
-
-    private static DateTimeOffset Clock()
-    {
-#pragma warning disable RS0030 // People's time is the time of day.
-        return DateTimeOffset.UtcNow;
-#pragma warning restore RS0030
-    }
 
     private static int InFile(Invocation call, ParseResult parsed, string path)
     {

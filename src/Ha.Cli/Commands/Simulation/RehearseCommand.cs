@@ -103,7 +103,7 @@ internal static class RehearseCommand
         {
             Description = $"Simulate only this kind of failure (repeatable): {RehearsalText.FaultLegend}",
         };
-        option.AcceptOnlyFromAmong(names);
+        option.AcceptKeywords(names);
         return option;
     }
 

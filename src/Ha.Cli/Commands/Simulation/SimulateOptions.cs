@@ -41,13 +41,13 @@ internal sealed class SimulateOptions
         var events = new List<SimulationEvent>();
         if (parsed.GetValue(_quorum) is { } quorum)
         {
-            if (quorum is not ("true" or "false" or "1" or "0"))
+            if (BooleanText.Parse(quorum) is not { } hasQuorum)
             {
                 error = $"--quorum must be true or false, not '{quorum}'.";
                 return null;
             }
 
-            events.Add(new SimulationEvent.Quorum(quorum is "true" or "1"));
+            events.Add(new SimulationEvent.Quorum(hasQuorum));
         }
 
         Add(parsed, _grant, name => new SimulationEvent.TicketChange(name, "grant"));

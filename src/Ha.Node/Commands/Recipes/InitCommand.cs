@@ -21,7 +21,7 @@ namespace Ha.Node.Commands.Recipes;
 /// steps. It does not change the cluster.</summary>
 internal sealed class InitCommand
 {
-    private readonly Argument<string?> _recipe = new("recipe")
+    private readonly Argument<string> _recipe = new("recipe")
     {
         Description = $"The recipe (configuration template) for the kind of service: {string.Join(", ", Recipe.All.Select(one => one.Name))}. Omit it to list the recipes",
         Arity = ArgumentArity.ZeroOrOne,
@@ -74,7 +74,7 @@ internal sealed class InitCommand
     public static Command Create()
     {
         var init = new InitCommand();
-        init._recipe.AcceptOnlyFromAmong([.. Recipe.All.Select(one => one.Name)]);
+        init._recipe.AcceptKeywords([.. Recipe.All.Select(one => one.Name)]);
         var command = new Command("init", "Create a commented cluster.conf for a common service")
         {
             init._recipe, init._address, init._unit, init._parameters, init._fence, init._fenceParameters, init._output,
@@ -153,7 +153,7 @@ internal sealed class InitCommand
                 : parsed.GetValue(_name) ?? parsed.GetValue(_unit)?.Split('.')[0].Replace('@', '-') ?? recipe.Name,
             Parameters = Parameters(parsed, _parameters),
             Store = parsed.GetValue(_store),
-            Fence = parsed.GetValue(_fence),
+            Fence = KeywordText.Parse(parsed.GetValue(_fence), "none", "watchdog") ?? parsed.GetValue(_fence),
             FenceParameters = Parameters(parsed, _fenceParameters),
         };
     }

@@ -186,7 +186,7 @@ internal sealed class StorageCommand
     private string? Mistake(ParseResult parsed, out Volume volume)
     {
         var (size, bytes) = (parsed.GetValue(_size), 0L);
-        var isSize = size is null || (HoconUnits.TrySize(size, out bytes).Length == 0 && bytes >= SmallestBytes);
+        var sizeError = size is null ? "" : HoconUnits.TrySize(size, out bytes);
         volume = new(parsed.GetValue(_number), parsed.GetValue(_directory)!.TrimEnd('/'), [])
         {
             Disk = parsed.GetValue(_disk),
@@ -196,7 +196,8 @@ internal sealed class StorageCommand
         return !IsPlainPath(volume.Directory) ? "The directory must be an absolute path without spaces or special characters, such as /srv/uploads."
             : (size is null) == (volume.Disk is null) ? "Give either --disk DEVICE or --size SIZE."
             : volume.Disk is { } disk && !IsPlainPath(disk) ? "--disk must be an absolute path, such as /dev/disk/by-id/NAME."
-            : !isSize ? "--size must be at least 32MiB, with its unit, such as 20GiB."
+            : sizeError.Length > 0 ? $"--size is not valid: {PlainText.Line(sizeError)}."
+            : size is not null && bytes < SmallestBytes ? "--size must be at least 32MiB, with its unit, such as 20GiB."
             : volume.Number is < 0 or > Volume.MaxNumber ? $"--number must be from 0 to {Volume.MaxNumber}." : null;
     }
 

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Xml;
+using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
@@ -216,23 +216,6 @@ public static class AgentMetadataXml
 
         // Parses durations such as 20s, 20 or 500ms. An unparsable value is ignored, because these values are only
         // recommendations.
-        private static TimeSpan? Span(string? text)
-        {
-            if (string.IsNullOrEmpty(text))
-            {
-                return null;
-            }
-
-            var digits = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
-            return !int.TryParse(digits < 0 ? text : text[..digits], CultureInfo.InvariantCulture, out var number)
-                ? null
-                : (digits < 0 ? "s" : text[digits..].Trim()) switch
-                {
-                    "s" or "sec" => TimeSpan.FromSeconds(number),
-                    "ms" or "msec" => TimeSpan.FromMilliseconds(number),
-                    "m" or "min" => TimeSpan.FromMinutes(number),
-                    _ => null,
-                };
-        }
+        private static TimeSpan? Span(string? text) => HoconUnits.Duration(text, "s");
     }
 }
