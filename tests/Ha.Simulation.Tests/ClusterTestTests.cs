@@ -4,6 +4,7 @@ using Ha.Api.Procedures.ClusterTests;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Health;
+using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -219,6 +220,82 @@ public sealed class ClusterTestTests
     }
 
     [Fact]
+    public void Each_member_of_a_service_is_killed_by_itself()
+    {
+        using var scene = Started(2, """
+            fencing.power.agent = fence_lab
+            resources { vip { agent = "ha:vip", params.ip = 10.0.0.100 }, proxy.agent = "ocf:lab:c", job.agent = "ocf:lab:d" }
+            groups.site.members = [vip, web, proxy]
+            constraints.colocation.together { rsc = job, with-rsc = site, score = INFINITY }
+            """);
+        scene.Commit(Decide(scene, new(ProcedureRequest.Start, Key, Yes: true, Test: new(Only: "site"))).Procedure!
+            .Store(scene.Cib.Configuration));
+        List<(string Step, string Failed)> failures = [];
+        scene.Until(
+            () =>
+            {
+                var step = new TestState(Find(scene)!).Step;
+                failures.AddRange(FailCounts.Of(Latest(scene)!.Cib).Select(one => (step.Resource, one.Resource)));
+                return step.Kind == TestStep.RestartDaemon;
+            },
+            seconds: 900);
+        Assert.Equal([("job", "job"), ("proxy", "proxy"), ("web", "web")], failures.Distinct().Order());
+        var kills = new TestState(Find(scene)!).Run.Steps.Where(step => step.Kind == TestStep.Kill).ToList();
+        Assert.Equal([TestStep.Passed, TestStep.Passed, TestStep.Passed], kills.Select(step => step.State));
+        Assert.Contains($"kill the processes of proxy on {scene.Where("proxy")}", kills.Select(TestText.Of));
+    }
+
+    [Theory]
+    [InlineData("web", 0, "web 0", ""), InlineData("mail", 0, "", "No client measured the outage of mail.")]
+    [InlineData("mail", 900, "web 900", "No client measured the outage of mail.")]
+    public void No_outage_is_reported_only_of_what_was_killed(string killed, long webMs, string shown, string text)
+    {
+        var step = TestSteps.Measured(Cib.Empty, new(TestStep.Kill, "n1", killed), [new("web", webMs)]);
+        Assert.Equal((shown, text), (string.Join(' ', step.Outages!.Select(one => $"{one.Service} {one.Ms}")), step.Text));
+    }
+
+    [Theory]
+    [InlineData(TestStep.Inspect, "prepare act")]
+    [InlineData(TestStep.Move, "prepare watch act verify recover measure")]
+    [InlineData(TestStep.Kill, "watch act verify recover measure")]
+    [InlineData(TestStep.RestartDaemon, "watch act verify recover")]
+    [InlineData(TestStep.Fence, "watch drain act verify recover measure")]
+    [InlineData(TestStep.Failover, "act verify")]
+    [InlineData(TestStep.HangDaemon, "act verify"), InlineData(TestStep.CutLink, "act verify")]
+    [InlineData(TestStep.Move, "restore")]
+    public void Every_phase_has_a_way_on_after_any_daemons_restart(string kind, string phases)
+    {
+        foreach (var (phase, node) in phases.Split(' ').SelectMany(phase => new[] { (phase, "n1"), (phase, "n2") }))
+        {
+            using var scene = Started(2);
+            StartWith(scene, kind);
+            scene.Until(() => Find(scene)!.Phase == phase);
+            RestartDaemon(scene, node);
+
+            // A step that waited for the old daemon would end only at its limit of 600 s.
+            scene.Until(() => Find(scene) is { IsActive: false }, seconds: 240);
+            scene.Until(() => scene.Cluster.Hosts.All(host => host.View is { IsActive: true }));
+            var error = Find(scene)!.Error;
+            Assert.True(
+                error.Length == 0 || error.Contains($"The ha daemon on {node} has restarted", StringComparison.Ordinal),
+                $"{phase} {node}: {error}");
+            Assert.DoesNotContain(FailoverProof.AllOf(scene.Cib.Configuration).Values, one => one.HasFailed);
+            Assert.All(scene.Cib.Configuration.Nodes, one => Assert.Null(one.Attributes.EffectiveValue("standby")));
+        }
+    }
+
+    [Theory, InlineData(TestStep.Inspect, TestState.Act), InlineData(TestStep.Fence, TestState.Drain)]
+    public void An_unplanned_restart_of_a_daemon_is_named(string kind, string phase)
+    {
+        using var scene = Started(3);
+        StartWith(scene, kind);
+        scene.Until(() => Find(scene)!.Phase == phase);
+        RestartDaemon(scene, "n1");
+        scene.Until(() => Find(scene) is { State: ProcedureStates.Failed }, seconds: 60);
+        Assert.Contains("The ha daemon on n1 has restarted", Find(scene)!.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Only_the_test_without_outages_starts_without_confirmation_and_on_a_degraded_cluster()
     {
         using var scene = Started(3);
@@ -251,6 +328,29 @@ public sealed class ClusterTestTests
         scene.Stays(() => run.Verdict == TestRun.Failed || before == (scene.Where("web"), scene.Where("mail")), seconds: 1);
         Assert.All(scene.Cib.Configuration.Nodes, node => Assert.Null(node.Attributes.EffectiveValue("standby")));
         return run;
+    }
+
+    // Starts a test with only the first step of a kind, and the steps that it depends on count as done.
+    private static void StartWith(Scene scene, string kind)
+    {
+        var options = new TestOptions(Only: "web", HangDaemon: true, CutLink: true);
+        var state = new TestState(Decide(scene, new(ProcedureRequest.Start, Key, Yes: true, Test: options)).Procedure!);
+        var fenced = state.Run.Steps.Where(step => step.Kind == TestStep.Fence)
+            .Select(step => step with { State = TestStep.Passed }).ToList();
+        var run = state.Run with
+        {
+            Steps = [.. fenced, state.Run.Steps.First(step => step.Kind == kind)],
+            Hosts = [.. scene.Cluster.Hosts.Select(host => new TestedHost(host.Name, "", "", "", []))],
+        };
+        var procedure = fenced.Aggregate(state.With(run), (record, step) => new TestState(record).End(step).Next!);
+        scene.Cluster.Propose(Latest(scene)!.Self, "start", procedure.Store(scene.Cib.Configuration));
+        scene.Until(() => Find(scene) is not null);
+    }
+
+    private static void RestartDaemon(Scene scene, string node)
+    {
+        scene.Cluster.KillDaemon(node);
+        scene.Cluster.Scheduler.After(TimeSpan.FromSeconds(1), () => scene.Cluster.StartDaemon(node));
     }
 
     private static ReplicaView? Latest(Scene scene) =>

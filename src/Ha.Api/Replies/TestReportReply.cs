@@ -8,10 +8,10 @@ namespace Ha.Api.Replies;
 /// <param name="Kind">What it does: inspect, health, move, kill, restart-daemon, fence, failover, hang-daemon or
 /// cut-link.</param>
 /// <param name="Node">The node that it acts on, or empty.</param>
-/// <param name="Resource">The service that it is about, or empty.</param>
+/// <param name="Resource">The service that it is about, the member that it kills, or empty.</param>
 /// <param name="Title">What the step does.</param>
 /// <param name="State">The result: passed, failed, skipped, canceled, running or not-run.</param>
-/// <param name="Text">Why it has failed or was skipped.</param>
+/// <param name="Text">Why it has failed or was skipped, or a remark.</param>
 /// <param name="Seconds">How long it took until the cluster was healthy again.</param>
 /// <param name="Outages">What clients saw of each service; omitted if nothing was measured.</param>
 internal sealed record TestStepReply(

@@ -4,7 +4,6 @@ using Ha.Actors.Replication;
 using Ha.Api.Procedures.ClusterTests;
 using Ha.Engine;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Readiness;
 using Ha.Node.Hosts;
 using Ha.Resources.Agents;
 using Ha.Resources.Checks;
@@ -31,16 +30,12 @@ internal sealed class HostFaults(
 
     public static Task<TestOutcome> RestartDaemon() => RunLater("systemctl --no-block restart ha.service");
 
-    /// <summary>Kills the last member of a service that has processes.</summary>
-    public TestOutcome Kill(string service)
+    /// <summary>Kills the processes of each of the primitives.</summary>
+    public TestOutcome Kill(IReadOnlyList<string> primitives)
     {
-        var (cib, self) = (view().Cib, view().Self);
-        var running =
-            from member in (ServiceSet.Of(cib.Configuration, service)?.Members ?? []).Reverse()
-            from history in cib.Status.Find(self)?.History ?? []
-            where InstanceId.ResourceOf(history.ResourceId) == member.Id
-            select history;
-        return running.Any(kill) ? new() : new(Skipped: "It has no processes that the cluster knows.");
+        var killed = (view().Cib.Status.Find(view().Self)?.History ?? [])
+            .Where(history => primitives.Contains(InstanceId.ResourceOf(history.ResourceId))).Where(kill).ToList();
+        return killed is [] ? new(Skipped: "It has no processes that the cluster knows.") : new();
     }
 
     public Task<TestOutcome> HangDaemon() =>

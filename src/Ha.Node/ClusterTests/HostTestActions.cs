@@ -30,7 +30,7 @@ internal sealed class HostTestActions(HostInventory inventory, HostFaults faults
         TestAction.StartClients => clients.Start(action),
         TestAction.StopClients => clients.Stop(),
         TestStep.Inspect => inventory.Inspect(action.Services),
-        TestStep.Kill => Task.FromResult(faults.Kill(action.Services[0])),
+        TestStep.Kill => Task.FromResult(faults.Kill(action.Services)),
         TestStep.RestartDaemon => HostFaults.RestartDaemon(),
         TestStep.HangDaemon => faults.HangDaemon(),
         _ => faults.CutLink(),

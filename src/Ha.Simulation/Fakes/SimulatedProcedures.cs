@@ -38,7 +38,7 @@ internal sealed class SimulatedProcedures(SimulatedCluster cluster)
 
     private Action? FaultOf(SimulatedHost host, TestAction action) => action.Kind switch
     {
-        TestStep.Kill => () => host.Truth.Stop(action.Services[0]),
+        TestStep.Kill => () => action.Services.ToList().ForEach(id => host.Truth.Stop(id)),
         TestStep.RestartDaemon => () => cluster.Leave(host.Name, keepsResources: true, TimeSpan.FromSeconds(2)),
         TestStep.HangDaemon => () => cluster.Pause(host.Name, s_faultTime, withEngine: false),
         TestStep.CutLink => () => CutLink(host),

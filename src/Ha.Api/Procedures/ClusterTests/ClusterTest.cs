@@ -106,12 +106,13 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
             (TestState.Watch, _) when isObserver => Do(TestAction.StartClients, all, _ => TestSteps.AfterWatch(state)),
             (TestState.Measure, _) when isObserver => Do(
                 TestAction.StopClients, all,
-                seen => state.End(step with { State = TestStep.Passed, Outages = seen.Outages })),
+                seen => state.End(TestSteps.Measured(input.Cib, step, seen.Outages))),
             (TestState.Act, TestStep.Inspect) when step.Node == self => Do(step.Kind, all, found =>
                 new TestState(state.With(state.Run with { Hosts = [.. state.Run.Hosts, found.Host!] }))
                     .End(step with { State = TestStep.Passed })),
             (TestState.Act, TestStep.Kill or TestStep.RestartDaemon or TestStep.HangDaemon or TestStep.CutLink)
-                when step.Node == self => Do(step.Kind, [step.Resource], _ => Enter(procedure, TestState.Verify)),
+                when step.Node == self =>
+                Do(step.Kind, TestSteps.VictimsOf(input.Cib, step), _ => Enter(procedure, TestState.Verify)),
             _ => null,
         };
     }

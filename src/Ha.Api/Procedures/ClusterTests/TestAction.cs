@@ -7,7 +7,7 @@ namespace Ha.Api.Procedures.ClusterTests;
 /// often it is asked.</summary>
 /// <param name="StepId">See <see cref="TestState.StepId"/>.</param>
 /// <param name="Kind">The kind of the step, or one of the two below.</param>
-/// <param name="Services">The service to kill, or those to measure or to inspect.</param>
+/// <param name="Services">The primitives to kill, or the services to measure or to inspect.</param>
 /// <param name="Login">The options with the login for databases.</param>
 internal sealed record TestAction(string StepId, string Kind, IReadOnlyList<string> Services, TestOptions Login)
 {

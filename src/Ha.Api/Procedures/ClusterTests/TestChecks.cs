@@ -1,3 +1,4 @@
+using Ha.Actors.Fencing;
 using Ha.Api.Views;
 using Ha.Health;
 using Ha.Health.Facts;
@@ -42,6 +43,23 @@ internal static class TestChecks
     public static string? Surprise(HealthInput input, TestState state) =>
         WrongLoss(input.Cib, state) ?? StartAtBoot(input.Cib, state) ?? Interference(input, state)
         ?? ServiceFailure(input, state);
+
+    /// <summary>Names a daemon that has restarted although the step does not restart it, or returns null. What that
+    /// daemon was doing for the step has ended with it.</summary>
+    public static string? UnplannedRestart(Cib cib, TestState state)
+    {
+        var step = state.Step;
+
+        // A node that is to be fenced may restart its daemon, and the result of the fencing then explains more.
+        var isPlanned = step.Kind == TestStep.RestartDaemon ? state.Procedure.Phase != TestState.Watch
+            : cib.Status.Fencing.Any(one => one.Id == TestFencing.IdOf(state.StepId, step.Devices));
+        return (
+            from node in state.Nodes
+            where TestState.DaemonOf(cib, node).Length > 0 && !state.HasSameDaemon(cib, node)
+                && !state.HasRebooted(cib, node) && !(isPlanned && node == step.Node)
+            select $"The ha daemon on {node} has restarted, which this step does not cause. Run 'journalctl -u ha' there to see why, and repeat the test.")
+            .FirstOrDefault();
+    }
 
     /// <summary>Returns what an administrator has changed since the test began, or null.</summary>
     public static string? Interference(HealthInput input, TestState state)

@@ -78,7 +78,7 @@ internal static class TestPlan
 
     private static List<TestStep> StepsOfService(HealthInput input, string id, List<string> notTested)
     {
-        var (home, kill) = (HolderOf(input, id), new TestStep(TestStep.Kill, Resource: id));
+        var home = HolderOf(input, id);
         List<string> others = [];
         foreach (var node in input.Targets[id].Nodes.Where(node => node != home))
         {
@@ -91,9 +91,16 @@ internal static class TestPlan
             others.Add(node);
         }
 
-        return others is [] ? [kill]
-            : [.. others.Append(home).Select(node => new TestStep(TestStep.Move, node, id)), kill];
+        others.AddRange(others is [] ? [] : [home]);
+        return [.. others.Select(node => new TestStep(TestStep.Move, node, id)), .. Kills(input.Cib, id)];
     }
+
+    // One at a time, because the recovery of an earlier member restarts the later ones, and so would hide a monitor
+    // that notices nothing. An address has no processes.
+    private static IEnumerable<TestStep> Kills(Cib cib, string id) =>
+        from member in ServiceSet.Of(cib.Configuration, id)!.Members
+        where !VirtualAddresses.Of(member).Any()
+        select new TestStep(TestStep.Kill, Resource: member.Id);
 
     private static IEnumerable<TestStep> Failovers(List<string> services, TestOptions options) =>
     [

@@ -70,7 +70,10 @@ internal static class TestRestoration
 
         if (state is { Step: { Kind: TestStep.Kill, State: TestStep.Planned } kill, Procedure.Phase: Act })
         {
-            yield return TestSteps.CleanupOf(kill);
+            foreach (var cleanup in TestSteps.CleanupOf(input.Cib, kill))
+            {
+                yield return cleanup;
+            }
         }
     }
 
@@ -112,13 +115,14 @@ internal static class TestRestoration
     }
 
     // Every failover depends on fencing, so a failed fencing step disproves them all. A colleague's change disproves
-    // nothing.
+    // nothing, and neither does a daemon's restart.
     private static IEnumerable<CibChange> Proofs(HealthInput input, TestState state, string verdict)
     {
         var (cib, now) = (input.Cib, input.Now);
         IEnumerable<string> WithFollowers(IEnumerable<string> services) =>
             services.SelectMany(id => TestPlan.WithFollowers(cib, id)).Select(set => set.Tops[0].Id);
-        if (!state.Run.HasOutages || (verdict == TestRun.Failed && TestChecks.Interference(input, state) is not null))
+        if (!state.Run.HasOutages || state.Procedure.Value(IsInterrupted).Length > 0
+            || (verdict == TestRun.Failed && TestChecks.Interference(input, state) is not null))
         {
             return [];
         }

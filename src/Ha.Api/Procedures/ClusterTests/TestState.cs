@@ -25,6 +25,9 @@ internal sealed class TestState(Procedure procedure)
     /// <summary>The driver of the watchdog that the step tests; empty if something else resets the host.</summary>
     public const string Watchdog = "watchdog";
 
+    /// <summary>Set when a daemon's restart has ended the test, which then disproves no failover.</summary>
+    public const string IsInterrupted = "interrupted";
+
     /// <summary>Lists of services: those under test, those whose node was fenced, and those sent home.</summary>
     public const string Services = "services", FailedOver = "failed-over", Restored = "restored";
 

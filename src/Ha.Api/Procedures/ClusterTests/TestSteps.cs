@@ -1,7 +1,6 @@
 using Ha.Actors.Fencing;
 using Ha.Api.Views;
 using Ha.Health;
-using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -35,6 +34,11 @@ internal static class TestSteps
             return state.Fail(reboot) with { AfterSeconds = isComplete ? 0 : HealthySeconds };
         }
 
+        if (TestChecks.UnplannedRestart(input.Cib, state) is { } restart)
+        {
+            return new TestState(procedure.With(IsInterrupted, "yes")).Fail(restart);
+        }
+
         if (TestChecks.Surprise(input, state) is { } surprise)
         {
             return state.Fail(surprise);
@@ -45,7 +49,7 @@ internal static class TestSteps
             return state.Fail(TestChecks.WhyOverdue(input, state), ExitCode.TimedOut);
         }
 
-        // The clients end with their daemon.
+        // A single node has no observer, and a fence race may reset the one that there is.
         var isObserved = state.HasSameDaemon(input.Cib, procedure.Value(Observer));
         return procedure.Phase switch
         {
@@ -54,7 +58,7 @@ internal static class TestSteps
             Act => Cause(input, state),
             Verify => AwaitEffect(input, state),
             Recover => AwaitHealth(input, state),
-            Measure when !isObserved => state.End(step with { State = TestStep.Passed }),
+            Measure when !isObserved => state.End(Measured(input.Cib, step, null)),
             _ => null,
         };
     }
@@ -68,7 +72,38 @@ internal static class TestSteps
     public static CibChange.RequestMove MoveOf(string service, string node, long now) =>
         new(service, node, Reason, now);
 
-    public static CibChange CleanupOf(TestStep kill) => new CibChange.Cleanup(kill.Resource, kill.Node, Reason);
+    public static CibChange[] CleanupOf(Cib cib, TestStep kill) =>
+    [
+        .. from top in ServiceSet.Of(cib.Configuration, kill.Resource)?.Tops ?? []
+           select new CibChange.Cleanup(top.Id, kill.Node, Reason),
+    ];
+
+    /// <summary>Returns the primitives that a step would kill.</summary>
+    public static string[] VictimsOf(Cib cib, TestStep step) =>
+    [
+        .. cib.Configuration.Resources.SelectMany(ResourceTree.Of).Where(one => one.Id == step.Resource)
+            .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(one => one.Id),
+    ];
+
+    /// <summary>Returns a step that has passed, with what the clients saw. That another resource kept answering says
+    /// nothing about the one that was killed.</summary>
+    public static TestStep Measured(Cib cib, TestStep step, IReadOnlyList<TestOutage>? outages)
+    {
+        var member = step.Resource;
+        if (step.Kind != TestStep.Kill)
+        {
+            return step with { State = TestStep.Passed, Outages = outages };
+        }
+
+        bool IsOfMember(TestOutage one) => one.Service == member || (one.Rows is not null
+            && ServiceSet.Of(cib.Configuration, one.Service) == ServiceSet.Of(cib.Configuration, member));
+        var shown = outages?.Where(one => IsOfMember(one) || one is not { Ms: 0, Rows: null }).ToList();
+        return step with
+        {
+            State = TestStep.Passed, Outages = shown,
+            Text = shown?.Exists(IsOfMember) is true ? "" : $"No client measured the outage of {member}.",
+        };
+    }
 
     private static ProcedureStep Enter(TestState state, string phase, params CibChange[] changes) =>
         new(state.Procedure with { Phase = phase }, changes);
@@ -76,6 +111,12 @@ internal static class TestSteps
     private static ProcedureStep Begin(HealthInput input, TestState state)
     {
         var (step, services) = (state.Step, state.Procedure.Words(Services));
+        if (step.Node.Length > 0 && DaemonOf(input.Cib, step.Node).Length == 0)
+        {
+            return state.Fail($"The ha daemon on {step.Node} is not running. Run 'systemctl status ha' there.")
+                with { AfterSeconds = PatienceSeconds };
+        }
+
         if (step.Kind == TestStep.Inspect)
         {
             return new(state.Begin(step, input.Cib, input.Now) with { Phase = Act });
@@ -195,8 +236,7 @@ internal static class TestSteps
     private static ProcedureStep? AwaitRecovery(HealthInput input, TestState state)
     {
         var (step, members) = (state.Step, ServiceSet.Of(input.Cib.Configuration, state.Step.Resource)!.Members);
-        var isNoticed = FailCounts.Of(input.Cib)
-            .Any(one => one.Node == step.Node && members.Any(member => member.Id == one.Resource));
+        var isNoticed = HealthyTime.FailureSince(input.Cib, members, state.Began) is not null;
         var interval = (input.Cib.Status.Find(step.Node)?.History ?? [])
             .Where(history => members.Any(member => member.Id == InstanceId.ResourceOf(history.ResourceId)))
             .SelectMany(history => history.Entries).Select(entry => entry.Interval).DefaultIfEmpty().Max();
@@ -207,7 +247,7 @@ internal static class TestSteps
         }
 
         var isRunning = input.IsSettled && TestPlan.HolderOf(input, step.Resource).Length > 0;
-        return isRunning ? Enter(state, Recover, CleanupOf(step)) with { AfterSeconds = 1 } : null;
+        return isRunning ? Enter(state, Recover, CleanupOf(input.Cib, step)) with { AfterSeconds = 1 } : null;
     }
 
     private static ProcedureStep? AwaitFencing(HealthInput input, TestState state)
