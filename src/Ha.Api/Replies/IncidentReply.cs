@@ -7,9 +7,13 @@ namespace Ha.Api.Replies;
 internal sealed record IncidentReply(string Service, double? Seconds, IReadOnlyList<IncidentStepReply> Steps);
 
 /// <summary>One step of an incident.</summary>
-/// <param name="Step">One of failure, detection, fencing, alert, stop, start, served and ended.</param>
+/// <param name="Step">One of last-seen, failure, detection, fencing, alert, stop, start, served and ended.</param>
 /// <param name="At">When it was reached.</param>
 /// <param name="Seconds">The time since the step before it.</param>
 /// <param name="Text">Its event.</param>
 /// <param name="Count">How often it happened. Retries are shown once.</param>
-internal sealed record IncidentStepReply(string Step, string At, double Seconds, string Text, int Count);
+internal sealed record IncidentStepReply(string Step, string At, double Seconds, string Text, int Count)
+{
+    /// <summary>The first step if all hosts have failed. The outage began at that time or a little later.</summary>
+    public const string LastSeen = "last-seen";
+}

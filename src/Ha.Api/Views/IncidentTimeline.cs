@@ -65,7 +65,8 @@ internal sealed class IncidentTimeline(string service)
             where one.Item.Event.Code != EventCodes.ResourceStarting || one.Index == Events.Count - 1
             let item = one.Item.Event
             let code = one.Item.Step == TimedEvent.Detection ? EventCodes.NodeLost : item.Code
-            group one by (code, item.Node, item.Resource, one.Item.IsFiring ? one.Index : 0) into same
+            group one by (code, item.Node, item.Resource, one.Item.FailedOperation, one.Item.IsFiring ? one.Index : 0)
+                into same
             let shown = same.First().Item.Step == TimedEvent.Start ? same.Last() : same.First()
             let count = same.Key.code is EventCodes.NodeLost ? 1 : same.Count()
             orderby shown.Index

@@ -17,7 +17,7 @@ internal static class IncidentView
         // A node commits what it has seen without quorum later, so the events are not in the order of time.
         var timed = events.Where(item => item.Code is not null)
             .Select(item => new TimedEvent(DateTimeOffset.Parse(item.At, CultureInfo.InvariantCulture), item))
-            .OrderBy(one => one.At);
+            .OrderBy(one => one.At).ToList();
         var (all, open) = (new List<IncidentTimeline>(), new Dictionary<string, IncidentTimeline>());
         var losses = new Dictionary<string, List<TimedEvent>>();
         foreach (var one in timed)
@@ -39,9 +39,27 @@ internal static class IncidentView
             }
         }
 
+        DateBack(all, timed);
         var wanted = resource is null ? null : ServiceOf(configuration, resource) ?? resource;
         return [.. all.Where(one => (wanted ?? one.Service) == one.Service && IsOutage(configuration, one))
             .Where(one => !one.WasFalseAlarm).Select(one => one.ToReply())];
+    }
+
+    // The first incident of each service after a blackout has begun with it. Both lists are in the order of time.
+    private static void DateBack(List<IncidentTimeline> incidents, List<TimedEvent> events)
+    {
+        var (later, dated) = (new Queue<IncidentTimeline>(incidents), new HashSet<string>());
+        foreach (var (sign, restartedAt) in Blackouts.In(events))
+        {
+            dated.Clear();
+            while (later.TryPeek(out var next) && next.Events[0].At <= restartedAt + IncidentTimeline.QuietTime)
+            {
+                if (later.Dequeue().Events[0].At > sign.At && dated.Add(next.Service))
+                {
+                    next.Events.Insert(0, sign);
+                }
+            }
+        }
     }
 
     private static void AddNodeEvent(
@@ -111,6 +129,7 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
 
     public string? Step => Event.Code switch
     {
+        EventCodes.NodeLastSeen => IncidentStepReply.LastSeen,
         EventCodes.OperationFailed or EventCodes.NodeSilent => "failure",
         EventCodes.NodeLost or EventCodes.NodeUnreachable or EventCodes.NodeRebooted => Detection,
         EventCodes.FencingRequested or EventCodes.FencingAttemptFailed => Fencing,
@@ -119,6 +138,9 @@ internal sealed record TimedEvent(DateTimeOffset At, EventReply Event)
         EventCodes.ResourceStarting or EventCodes.ResourceStarted or EventCodes.ResourcePromoted => Start,
         var code => code is not null && Incidents.IsServiceOutage(code) ? Alert : null,
     };
+
+    /// <summary>The operation that has failed, or empty. The history has it only as the text's first word.</summary>
+    public string FailedOperation => Event.Code == EventCodes.OperationFailed ? Event.Text.Split(' ', 2)[0] : "";
 
     public bool IsOfNode =>
         Step is Detection or Fencing || Event.Code is EventCodes.NodeJoined or EventCodes.NodeSilent;

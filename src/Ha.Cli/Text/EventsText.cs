@@ -45,7 +45,8 @@ internal static class EventsText
         static string Line(IncidentStepReply step, int index) => PlainText.Line(
             $"  {step.At.Substring(DateLength + 1, 12)} {(index == 0 ? "" : $"+{step.Seconds:0.0} s"),10}  {step.Step,-9}  {step.Text}"
             + (step.Count > 1 ? $" ({step.Count} times)" : "")) + '\n';
-        var length = incident.Seconds is { } seconds ? $"was down for at least {seconds:0.0} s" : "went down, and the events show no end";
+        var bound = incident.Steps[0].Step == IncidentStepReply.LastSeen ? "up to" : "at least";
+        var length = incident.Seconds is { } seconds ? $"was down for {bound} {seconds:0.0} s" : "went down, and the events show no end";
         return $"{incident.Steps[0].At[..DateLength]} (UTC): {incident.Service} {length}\n{string.Concat(incident.Steps.Select(Line))}";
     }
 

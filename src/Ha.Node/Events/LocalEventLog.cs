@@ -115,6 +115,14 @@ internal sealed class LocalEventLog : IDisposable
         new OutageEvent("member", node, "", $"{node} stopped responding", null) { Code = EventCodes.NodeSilent },
         _view(), since);
 
+    /// <summary>Records when this node last ran before its host failed together with the others.</summary>
+    public void AddLastSign(string node, DateTimeOffset at) => Add(
+        new OutageEvent("member", node, "", $"{node} gave its last sign of life before its host failed", null)
+        {
+            Code = EventCodes.NodeLastSeen,
+        },
+        _view(), at);
+
     private void Add(OutageEvent happened, ReplicaView view, DateTimeOffset? earlier = null)
     {
         var (kind, node, resource, text, alert) = happened;

@@ -11,6 +11,8 @@ public sealed class IncidentViewTests
     private const string Failover = "8 node-lost n2, 11 node-fenced n2";
     private const string Restart = "1 operation-failed n2 web, 2 resource-stopped n2 web, 4 resource-started n2 web";
 
+    private const string Return = "90 cluster-restarted -, 91 node-rebooted n2, 92 resource-started n1 web";
+
     private readonly HealthWorld _world =
         new("resources.db.agent = \"ha:postgresql\", clones.dbs { of = db, meta.promotable = true }");
 
@@ -28,6 +30,12 @@ public sealed class IncidentViewTests
     [InlineData(Failover + ", 500 resource-started n1 web", "")]
     [InlineData("1 resource-stopped n2 web, 2 resource-started n1 web", "")]
     [InlineData("1 operation-failed n3 db, 3 resource-started n3 db", "")]
+    [InlineData(Return + ", 40 node-last-seen n1, 50 node-last-seen n2", "www 42: last-seen+0 detection+41 start+1 served+0")]
+    [InlineData(Return + ", 40 node-last-seen n2, 45 resource-started n2 web", "www 47: last-seen+0 detection+46 start+1 served+0")]
+    [InlineData(Return + ", 1 node-last-seen n2, 90 node-joined n2, " + Failover, "www 1: detection+0 start+1 served+0")]
+    [InlineData(
+        Return + ", 5 node-last-seen n1, 50 resource-down n1 web CRITICAL:, 102 resource-down n1 web RESOLVED:, 110 operation-failed n1 web",
+        "www 87: last-seen+0 alert+45 detection+41 start+1 served+0 | www : failure+0")]
     public void Only_an_outage_has_a_timeline(string events, string expected) => Assert.Equal(
         expected,
         string.Join(" | ", Of(events).Select(one =>
@@ -54,6 +62,18 @@ public sealed class IncidentViewTests
             """,
             EventsText.Of(new EventsReply { Events = [], Last = 0, Incidents = incidents }, false, default));
     }
+
+    [Fact]
+    public void Each_kind_of_failed_operation_is_counted_by_itself() => Assert.Equal(
+        [("monitor", 1), ("start", 2), ("stop", 1)],
+        Of("1 operation-failed n2 web monitor, 3 operation-failed n2 web start, 4 operation-failed n2 web stop, 5 operation-failed n2 web start")
+            .Single().Steps.Select(step => (step.Text, step.Count)));
+
+    [Fact]
+    public void The_time_since_the_last_sign_of_life_is_an_upper_bound() => Assert.StartsWith(
+        "1970-01-01 (UTC): www was down for up to 42.0 s\n",
+        EventsText.Of(new EventsReply { Events = [], Last = 0, Incidents = Of(Return + ", 50 node-last-seen n2") }, false, default),
+        StringComparison.Ordinal);
 
     [Fact]
     public void A_member_selects_its_service()

@@ -19,11 +19,12 @@ export const timelines = incidents => (incidents.length === 0 ? [] : [
 function timeline({ service, seconds, steps }, index) {
   const began = Date.parse(steps[0].at);
   const isOver = seconds !== undefined;
+  const bound = steps[0].step === 'last-seen' ? 'up to' : 'at least';
   const longest = Math.max(...steps.map(step => step.seconds), 1);
   return h('details', { class: 'incident', open: index === 0 },
     h('summary', { 'data-key': `incident ${service} ${began}` }, icon(isOver ? 'check' : 'cross'),
       h('time', { datetime: steps[0].at }, [day(began), clock(began)].filter(Boolean).join(' ')),
-      h('b', {}, isOver ? `${service} was down for at least ${span(seconds)}` : `${service} went down, and the events show no end`)),
+      h('b', {}, isOver ? `${service} was down for ${bound} ${span(seconds)}` : `${service} went down, and the events show no end`)),
     h('ol', {}, steps.map(step => line(step, longest))));
 }
 
