@@ -37,7 +37,7 @@ internal static class Conditions
         HostConditions.Of,
         FencingConditions.Failures, QuorumConditions.Of, MemberConditions.Of, ClusterConditions.Of, NodeConditions.Of,
         StoreConditions.Of, FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of,
-        BalancerConditions.Of,
+        BalancerConditions.Of, CheckConditions.Of,
         ServiceConditions.Of, ThirdPartyConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
         ClockConditions.Of, UnfencedPairConditions.Of,
     ];

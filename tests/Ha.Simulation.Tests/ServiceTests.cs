@@ -82,31 +82,6 @@ public sealed class ServiceTests : IDisposable
     }
 
     [Fact]
-    public void A_service_that_rejects_its_check_keeps_running_with_a_warning_and_can_move()
-    {
-        Start(2, LongTimeout);
-        Service.RejectsCheck = true;
-        _scene.Wait(300);
-        Assert.Equal((1, "agent-warning/app/n2"), (Starts, Problems));
-        Assert.Equal("", Move("n1"));
-        _scene.Wait(300);
-        Assert.Equal((2, "agent-warning/app/n1"), (Starts, Problems));
-        Service.RejectsCheck = false;
-        Within(5, () => Problems.Length == 0);
-    }
-
-    [Fact]
-    public void A_service_that_rejects_its_check_from_its_start_stays_on_the_last_node()
-    {
-        Start(2).Commit(new CibChange.SetMeta("app", "target-role", "Stopped", ""));
-        _scene.Wait(5);
-        Service.RejectsCheck = true;
-        _scene.Commit(new CibChange.SetMeta("app", "target-role", "Started", ""));
-        _scene.Wait(300);
-        Assert.Equal(("n1", 3, "DEGRADED"), (Service.Holder, Starts, _scene.Status.State));
-    }
-
-    [Fact]
     public void A_move_ends_a_start_that_waits_for_its_check()
     {
         Start(2).Break(ServiceFault.Errors, "n2");

@@ -19,13 +19,19 @@ internal sealed record UnconfirmedResult(string OperationId, AgentRequest Reques
 public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts ports) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan s_monitorInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(5);
 
     private readonly SortedDictionary<string, Watch> _watches = new(StringComparer.Ordinal);
 
-    // The resources whose check has changed, and has not passed since.
-    private readonly HashSet<string> _untested = new(StringComparer.Ordinal);
+    // The resources whose check has changed, and has neither passed nor taken part in a start since.
+    private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StartMemory> _memories = new(StringComparer.Ordinal);
+
+    // The resources whose record is being committed, by request ID.
+    private readonly Dictionary<string, string> _proposed = new(StringComparer.Ordinal);
+    private ReplicaView? _view;
     private Cib _cib = Cib.Empty;
+    private long _requests;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -39,14 +45,18 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
         switch (message)
         {
             case ReplicaEvent.StateChanged changed:
+                _view = changed.View;
                 Follow(changed.View.Cib);
+                break;
+            case ChangeAnswer answer:
+                _proposed.Remove(answer.Request.RequestId);
                 break;
             case UnconfirmedResult { Request.Action: OperationName.Start } start:
                 Begin(start);
                 break;
             case UnconfirmedResult monitor:
-                End(monitor, _watches.GetValueOrDefault(IdOf(monitor)) is { } state
-                    ? Judge(monitor.Result, state) : monitor.Result);
+                End(monitor, _watches.GetValueOrDefault(IdOf(monitor))?.Run is { } run
+                    ? CheckRules.OfMonitor(monitor.Result, VerdictOf(run), run.Streak.Last) : monitor.Result);
                 break;
             case Start start:
                 Continue(start);
@@ -80,8 +90,8 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
         var (checks, before) = (CheckAttributes.Of(cib.Configuration), CheckAttributes.Of(_cib.Configuration));
         if (_cib.Revision > 0 && _cib.Revision != cib.Revision)
         {
-            _untested.UnionWith(checks.Keys.Where(id => checks[id] != before.GetValueOrDefault(id)));
-            _untested.IntersectWith(checks.Keys);
+            _changed.UnionWith(checks.Keys.Where(id => checks[id] != before.GetValueOrDefault(id)));
+            _changed.IntersectWith(checks.Keys);
         }
 
         _cib = cib;
@@ -98,13 +108,23 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
             .Where(one =>
                 RemoteChecks.IsMonitored(one) && ActivityChecks.Of(one) is Activity.Started or Activity.Promoted)
             .Select(one => InstanceId.ResourceOf(one.ResourceId)).Where(checks.ContainsKey).ToList();
-        var outdated = _watches.Values.Where(one => one.Check != checks.GetValueOrDefault(one.Id))
+        var outdated = _watches.Values.Where(one => one.Run.Check != checks.GetValueOrDefault(one.Id))
             .Select(one => one.Id);
         _watches.Keys.Except(running).Union(outdated).ToList().ForEach(id => _watches.Remove(id));
         foreach (var id in running.Where(id => !_watches.ContainsKey(id)))
         {
-            Run(_watches[id] = new Watch(id, checks[id]));
+            Run(_watches[id] = new Watch(FirstOf(id, checks[id]), Context.Now));
         }
+    }
+
+    // Only the record can show a daemon that the check has changed before its time.
+    private CheckedRun FirstOf(string id, ServiceCheck check)
+    {
+        var memory = MemoryOf(id);
+        _memories[id] = memory with { Confirmed = null };
+        var isNew = _changed.Contains(id) || (!memory.HasStarted && CheckRecord.Of(_cib, id) is not null);
+        return memory.Confirmed is { } started && started.Check == check
+            ? started : new CheckedRun(id, check, CheckStreak.None, HasPassed: false, isNew);
     }
 
     private void Run(Watch watch)
@@ -123,19 +143,48 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
 
     private void OnChecked(Watch watch, ProbeResult result, TimeSpan took)
     {
-        int ExitCode() => Judge(new AgentResult(OperationStatus.Done, OcfExit.Ok, "", default), watch).ExitCode;
-        var before = ExitCode();
-        watch.Streak = watch.Streak.After(result);
-        if ((result.IsGood && _untested.Remove(watch.Id)) || ExitCode() != before)
+        var before = watch.Verdict ?? VerdictOf(watch.Run);
+        watch.Run = watch.Run.After(result);
+        watch.Verdict = VerdictOf(watch.Run);
+        if ((result.IsGood && _changed.Remove(watch.Id)) || watch.Verdict != before)
         {
             executor.Tell(new ExecutorMessage.MonitorNow(watch.Id));
         }
 
-        Timers.After(watch.Id, watch, CheckRules.PauseAfter(watch.Check, result, took));
+        var isProgramDue = result.IsGood && Context.Now >= watch.ProgramDueAt;
+        if (Record(watch.Run, isProgramDue) && isProgramDue)
+        {
+            watch.ProgramDueAt = null;
+        }
+
+        Timers.After(watch.Id, watch, CheckRules.PauseAfter(watch.Run.Check, result, took));
     }
 
-    private AgentResult Judge(AgentResult result, Watch watch) =>
-        CheckRules.OfMonitor(result, watch.Check, watch.Streak, _untested.Contains(watch.Id));
+    private CheckVerdict VerdictOf(CheckedRun run) => CheckRules.VerdictOf(_cib, ports.Config.Self, run);
+
+    // Returns true if the record is up to date. The next result repeats a proposal that is lost.
+    private bool Record(CheckedRun run, bool isProgramDue)
+    {
+        var view = _view!;
+        var next = CheckRecordRules.Next(
+            _cib, view.Self, run, isProgramDue, view.Seconds(Context.Now, Context.WallClock));
+        if (next is null || next == CheckRecord.Of(_cib, run.Id))
+        {
+            return true;
+        }
+
+        if (view.Epoch is EpochState.Active epoch && !_proposed.ContainsValue(run.Id))
+        {
+            var id = $"{ports.Config.Incarnation}-check{_requests++}";
+            _proposed[id] = run.Id;
+            replica.Tell(new ReplicaMessage.Propose(id, view.Self, next.Store(_cib, run.Id), view.Scaled(s_deadline))
+            {
+                OnlyInEpoch = epoch.Number,
+            });
+        }
+
+        return false;
+    }
 
     private StartMemory MemoryOf(string id) => _memories.GetValueOrDefault(id) ?? new();
 
@@ -143,8 +192,8 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
     {
         var (id, failure) = (IdOf(start), StartRules.FailureBefore(_cib, ports.Config.Self, start.Request.ResourceId));
         var isRestart = failure is not null && failure != MemoryOf(id).Answered;
-        _memories[id] = MemoryOf(id) with { Answered = failure };
-        _untested.Remove(id);
+        _memories[id] = MemoryOf(id) with { Answered = failure, HasStarted = true, Confirmed = null };
+        _changed.Remove(id);
         _watches.Remove(id);
         Continue(new Start(start, Context.Now, Context.Now, CheckStreak.None, isRestart));
     }
@@ -170,8 +219,11 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
         var waiting = new WaitingStart(start.Of.Request, start.Of.Result, start.Streak, waited, start.IsRestart);
         if (StartRules.Judge(waiting, check, MemoryOf(id), _cib, ports.Config.Self) is { } result)
         {
-            _memories[id] = start.Streak.Last.IsGood ? MemoryOf(id).AfterPassed(result.Took) : MemoryOf(id);
+            var run = new CheckedRun(id, check, start.Streak, start.Streak.IsPassing, IsNew: false);
+            var memory = MemoryOf(id) with { Confirmed = CheckRules.IsRunning(result) ? run : null };
+            _memories[id] = run.HasPassed ? memory.AfterPassed(result.Took) : memory;
             End(start.Of, result);
+            _ = CheckRules.IsRunning(result) && Record(run, isProgramDue: false);
             return;
         }
 
@@ -204,13 +256,15 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
     private void End(UnconfirmedResult of, AgentResult result) =>
         executor.Tell(new ExecutorMessage.Ended(of.OperationId, result));
 
-    private sealed class Watch(string id, ServiceCheck check)
+    private sealed class Watch(CheckedRun run, TimeSpan beganAt)
     {
-        public string Id => id;
+        public string Id => Run.Id;
 
-        public ServiceCheck Check => check;
+        public CheckedRun Run { get; set; } = run;
 
-        public CheckStreak Streak { get; set; } = CheckStreak.None;
+        public CheckVerdict? Verdict { get; set; }
+
+        public TimeSpan? ProgramDueAt { get; set; } = beganAt + CheckRecordRules.ProgramKnownAfter;
     }
 
     private sealed record Checked(Watch Watch, ProbeResult Result, TimeSpan BeganAt);

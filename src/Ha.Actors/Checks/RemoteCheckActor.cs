@@ -82,8 +82,8 @@ public sealed class RemoteCheckActor(IActorRef replica, NodePorts ports) : Untyp
         _states.Keys.Except(endpoints.Keys).ToList().ForEach(id => _states.Remove(id));
         foreach (var watch in _watches.Values.Where(one => before.GetValueOrDefault(one.Id) != one))
         {
-            var known = _states.GetValueOrDefault(watch.Id);
-            _states[watch.Id] = new RemoteState(CheckStreak.None, known?.Result, known?.HasFailedAlone ?? false);
+            var known = _states.GetValueOrDefault(watch.Id) ?? new(CheckStreak.None, null, HasFailedAlone: false);
+            _states[watch.Id] = known with { Streak = CheckStreak.None, Failures = 0 };
             Run(watch);
         }
 

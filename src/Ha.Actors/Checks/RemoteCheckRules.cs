@@ -14,6 +14,9 @@ internal sealed record RemoteState(CheckStreak Streak, RemoteResult? Result, boo
     /// <summary>One bit for each of the last 16 checks, set for a failure. The lowest is the latest.</summary>
     public ushort Failures { get; init; }
 
+    /// <summary>The <see cref="CheckRecord.DigestOf"/> the check that last passed from this node.</summary>
+    public string Passed { get; init; } = "";
+
     public RemoteState After(ProbeResult result) => this with
     {
         Streak = Streak.After(result),
@@ -37,9 +40,10 @@ internal static class RemoteCheckRules
             return state with { Result = new(run, RemoteChecks.Unreachable, Intermittent, endpoint.Target) };
         }
 
+        var check = CheckRecord.DigestOf(endpoint.Check);
         if (state.Streak.Last.IsGood)
         {
-            return state with { Result = new(run, RemoteChecks.Verified, Reached: endpoint.Target) };
+            return state with { Result = new(run, RemoteChecks.Verified, Reached: endpoint.Target), Passed = check };
         }
 
         var hasFailed = state.Streak.HasFailed(endpoint.Check);
@@ -49,10 +53,12 @@ internal static class RemoteCheckRules
             && (state.Result?.Reached == endpoint.Target || (!isAlone && ShouldReach(cib, self, endpoint)));
         var conclusion = !counts ? RemoteChecks.NotVerified
             : hasFailed ? RemoteChecks.Unreachable : RemoteChecks.Pending;
-        var isKept = state.Result?.Run == run
-            && (conclusion == RemoteChecks.Pending || conclusion == state.Result.State);
         var (last, reached) = (state.Streak.Last, state.Result?.Reached ?? "");
-        var result = isKept ? state.Result! : new(run, conclusion, last.Failure, reached, last.Stage);
+        var isRejected = last.IsDoubtful && state.Streak.Failures >= endpoint.Check.Fall && state.Passed == check;
+        var isKept = state.Result?.Run == run && (conclusion == RemoteChecks.Pending
+            || (conclusion == state.Result.State && isRejected == (state.Result.Stage == RemoteChecks.Rejected)));
+        var result = isKept ? state.Result!
+            : new(run, conclusion, last.Failure, reached, isRejected ? RemoteChecks.Rejected : last.Stage);
         var failsAlone = counts && FailsAlone(cib, self, endpoint, hasFailed, state.Result is { FailsAlone: true });
         return state with { HasFailedAlone = isAlone, Result = result with { FailsAlone = failsAlone } };
     }

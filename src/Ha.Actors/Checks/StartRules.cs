@@ -19,6 +19,12 @@ internal sealed record StartMemory
     /// <summary>True if it was last seen running with a warning, on any node.</summary>
     public bool WasDegraded { get; init; }
 
+    /// <summary>True if this daemon has started it.</summary>
+    public bool HasStarted { get; init; }
+
+    /// <summary>The results that ended the last start, until the monitor has taken them over.</summary>
+    public CheckedRun? Confirmed { get; init; }
+
     // A slow start is forgotten gradually.
     public StartMemory AfterPassed(TimeSpan took) => this with { Usual = new[] { took, Usual / 2 }.Max() };
 }

@@ -32,7 +32,7 @@ internal static class CheckSchema
         Of("enabled", ValueKind.Boolean, "true", "Whether to run the check"),
         Of("http", ValueKind.Text, "", "Path to request with HTTP GET, such as \"/healthz\", or a URL with an IP address or localhost"),
         .. OfServer.Keys.Where(key => key.Name is "tcp" or "tls" or "host"),
-        Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP check, such as [200, 300-399]; any other is then a failure. By default 200-399 pass, and 400-499 cause only a warning"),
+        Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP check, such as [200, 300-399]; any other is then a failure. By default 200-399 pass, and most of 400-499 cause no restart"),
         Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; exit status 0 means success. An argument can be secret://NAME. "
             + "It gets the environment variables HA_RESOURCE, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
         Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),

@@ -18,7 +18,7 @@ public sealed record HttpProbe(string Path, string Host, bool IsTls, ValueList<(
     /// <summary>The default for a resource, which must not be restarted for a redirect.</summary>
     public static ValueList<(int First, int Last)> SuccessfulOrRedirected => [(200, 399)];
 
-    /// <summary>True if a status from 400 to 499 causes only a warning.</summary>
+    /// <summary>True if a status that rejects the request, such as 401 or 404, causes no restart.</summary>
     public bool DoubtsClientErrors { get; init; }
 
     /// <summary>True if the text cannot end a field of the request or add another.</summary>

@@ -11,7 +11,8 @@ namespace Ha.InformationBase.Checks;
 /// <param name="Reason">Why the check did not pass.</param>
 /// <param name="Reached">The endpoint's target, if this node has ever reached it.</param>
 /// <param name="Stage">Where a check got no answer: <see cref="RemoteChecks.Connect"/> or
-/// <see cref="RemoteChecks.Response"/>. Null for a wrong answer, and from release 1.0.</param>
+/// <see cref="RemoteChecks.Response"/>. Null for a wrong answer, unless it is <see cref="RemoteChecks.Rejected"/>, and
+/// from release 1.0.</param>
 /// <param name="FailsAlone">True if the check has kept failing since a time when another node's passed.</param>
 public sealed record RemoteResult(
     string Run, string State, string Reason = "", string Reached = "",
@@ -41,6 +42,9 @@ public static class RemoteChecks
 
     /// <summary>The stages of a check.</summary>
     public const string Connect = "connect", Response = "response";
+
+    /// <summary>The stage of a check that used to pass, and gets a status such as 403. It is not verified.</summary>
+    public const string Rejected = "rejected";
 
     // Bounds the load on the service and the log entries after a failover.
     private const int MaxCheckers = 3;

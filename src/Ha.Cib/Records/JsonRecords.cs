@@ -66,6 +66,7 @@ public static class JsonRecords
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(Acknowledgment))]
+[JsonSerializable(typeof(CheckRecord))]
 [JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(DoubleRun))]
 [JsonSerializable(typeof(PendingPowerOn))]

@@ -1,6 +1,7 @@
 using System.Reflection;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -45,6 +46,7 @@ internal static class NodeBuild
         AfterLevel(NodeRecords.CompletesRestarts, "true"),
         new ReportSource.OfCoordinator(FeatureLevels.Option, FeatureLevels.PendingRise),
         new ReportSource.OfCoordinator(NewResources.Option, view => NewResources.PendingUpdate(view.Cib)),
+        new ReportSource.OfCoordinator(CheckRecord.Prefix, view => CheckRecord.PendingRemoval(view.Cib)),
     ];
 
     // Without a level, the other nodes would infer a lower one from these attributes.

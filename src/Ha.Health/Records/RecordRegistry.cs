@@ -90,6 +90,10 @@ internal static class RecordRegistry
         {
             IsReadable = text => HostRecord.Parse(text) is not null,
         },
+        Option(CheckRecord.Prefix + "*", "a resource's check", "until the check is removed") with
+        {
+            IsReadable = text => CheckRecord.Parse(text) is not null,
+        },
         Option(ConditionRecord.Prefix + "*", "the coordinator", "until the condition ends") with
         {
             IsReadable = text => ConditionRecord.Parse(text) is not null,

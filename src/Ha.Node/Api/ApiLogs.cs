@@ -61,9 +61,9 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
         Cib cib, List<string> ids, IEnumerable<string> nodes, long count) => (
         from id in ids
         from name in nodes
-        let failure = ActivityChecks.LastFailure(cib.Status.Find(name)?.HistoryOf(id))
-        where failure is not null
-        orderby failure.LastChange descending
+        let failedAt = ResourceJournal.LastFailureOf(cib, name, id)
+        where failedAt is not null
+        orderby failedAt descending, ActivityChecks.On(cib.Status.Find(name), id) == Activity.Stopped
         select new HostRequest(HostRequestKind.Logs)
         {
             Name = id,

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Ha.Api.Replies;
+using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Systemd;
@@ -54,6 +55,13 @@ internal static class ResourceJournal
             s_slots.Release();
         }
     }
+
+    /// <summary>Returns the cluster time at which a primitive's operation or check last failed on a node.</summary>
+    public static long? LastFailureOf(Cib cib, string node, string id) => new[]
+    {
+        ActivityChecks.LastFailure(cib.Status.Find(node)?.HistoryOf(id))?.LastChange,
+        CheckRecord.Of(cib, id) is { } record && record.HasFailedOn(node) ? record.FailedAt : null,
+    }.Max();
 
     /// <summary>Parses an answer. The later lines of one message have no time of their own.</summary>
     public static IEnumerable<LogLine> LinesOf(HostAnswer answer)
@@ -153,9 +161,7 @@ internal static class ResourceJournal
 
     // The failure has the cluster's time, and the journal the host's.
     private static long? FailedAt(Cib cib, string self, HostRequest request, long clockOffset) =>
-        request.Words.Contains(OfFailure)
-            ? ActivityChecks.LastFailure(cib.Status.Find(self)?.HistoryOf(request.Name))?.LastChange + clockOffset
-            : null;
+        request.Words.Contains(OfFailure) ? LastFailureOf(cib, self, request.Name) + clockOffset : null;
 
     private static double? SecondsOf(string line) =>
         double.TryParse(line.Split(' ', 2)[0], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var at)

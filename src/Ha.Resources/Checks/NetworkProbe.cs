@@ -138,11 +138,13 @@ internal static class NetworkProbe
         while (status is 100 or (> 101 and < 200) && (left = await SkipHeaders(response, left, cancel)) > 0);
 
         await Discard(response, buffer, left, cancel);
+
+        // 408 (Request Timeout) and 424 (Failed Dependency) find no fault with what was requested.
         return http.Statuses.Any(range => status >= range.First && status <= range.Last)
             ? ProbeResult.Passed
             : new($"GET {EmbeddedSecrets.Hidden(http.Path)} returned status {status}")
             {
-                IsDoubtful = http.DoubtsClientErrors && status is >= 400 and < 500,
+                IsDoubtful = http.DoubtsClientErrors && status is >= 400 and < 500 and not (408 or 424),
             };
     }
 

@@ -57,8 +57,10 @@ internal sealed class ServicePorts(
         var passes = isRemote ? service.ServesClients && !isBlocked && !isStalled : service.AnswersOn(host.Name);
         var isSilent = !passes && (isBlocked || isStalled);
         await cluster.Scheduler.Delay(isSilent ? check.Timeout : s_latency, CancellationToken.None);
+        var isRejected = service.RejectsCheck || (isRemote && service.RejectsOtherNodes)
+            || check.Http?.Path == MistypedPath;
         return Has(ServiceFault.BrokenCheck) ? new("no script") { IsNotRun = true }
-            : passes && service.RejectsCheck ? new("status 401") { IsDoubtful = true }
+            : passes && isRejected ? new("status 401") { IsDoubtful = true }
             : new(passes ? "" : "no answer")
             {
                 Stage = !isSilent ? null : isBlocked ? RemoteChecks.Connect : RemoteChecks.Response,
@@ -75,6 +77,7 @@ internal sealed class ServicePorts(
             Has(ServiceFault.MissingProgram) ? ResourceReadiness.NotReady("no program") : ResourceReadiness.Ready with
             {
                 LocalState = host.Truth.Running.Contains(primitive.Id) ? service.LocalState : null,
+                Digests = service.Program,
             })
         {
             IsRunning = host.Truth.Running.Contains(primitive.Id),

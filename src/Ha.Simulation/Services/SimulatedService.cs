@@ -41,11 +41,20 @@ internal sealed class SimulatedService(SimulatedCluster cluster, TimeSpan warmUp
 {
     public const string Address = "vip", Application = "app", BalancerId = "web";
 
+    /// <summary>The application rejects a check of this path.</summary>
+    public const string MistypedPath = "/mistyped";
+
     /// <summary>The current faults, each with the time at which it began.</summary>
     public Dictionary<(string Host, ServiceFault Fault), TimeSpan> Faults { get; } = [];
 
-    /// <summary>True if the application works, but answers the check with a status such as 401.</summary>
+    /// <summary>True if the application answers the check with a status such as 401.</summary>
     public bool RejectsCheck { get; set; }
+
+    /// <summary>True if it answers so only when another node checks it.</summary>
+    public bool RejectsOtherNodes { get; set; }
+
+    /// <summary>The digests of the application's files on every host.</summary>
+    public string Program { get; set; } = "";
 
     /// <summary>The directory in which the running application keeps data on its host; null for none.</summary>
     public string? LocalState { get; set; }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.InformationBase.Checks;
 
 namespace Ha.Cli.Commands.Queries;
 
@@ -59,10 +60,11 @@ internal static class LogsCommand
             : string.Concat(await Task.WhenAll(resources.Distinct().Take(MaxFailures).Select(Of)));
     }
 
-    /// <summary>Returns the resources that have both failures and a problem now.</summary>
+    /// <summary>Returns the resources that have a problem now, and failures or a check that may fail.</summary>
     public static IEnumerable<string> FailingIn(StatusReply status) =>
         status.Resources.SelectMany(StatusView.WithMembers)
-        .Where(one => one.Failures is not ("" or "-")).Select(one => one.Id)
+        .Where(one => one.Failures is not ("" or "-") || one is { Down: true, Check: RemoteChecks.NotVerified })
+        .Select(one => one.Id)
         .Intersect((status.Conditions ?? []).Select(one => one.Subject));
 
     private static string TextOf(LogsReply reply) =>

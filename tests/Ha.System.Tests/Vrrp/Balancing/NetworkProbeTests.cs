@@ -61,6 +61,7 @@ public sealed class NetworkProbeTests
         "200ms", await Probe(false, TimeSpan.FromMilliseconds(200), stream => stream.CopyToAsync(Stream.Null)), StringComparison.Ordinal);
 
     [Theory, InlineData(302, true, false), InlineData(401, false, true), InlineData(500, false, false)]
+    [InlineData(408, false, false), InlineData(424, false, false), InlineData(429, false, true)]
     public async Task A_resource_may_redirect_and_a_client_error_is_doubtful(int status, bool isGood, bool isDoubtful)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
