@@ -22,8 +22,8 @@ public enum StoreOutcome
 /// <param name="Tag">Identifies the version that was read or written.</param>
 public sealed record StoreAnswer(StoreOutcome Outcome, string Text = "", string? Tag = null);
 
-/// <summary>Small objects in a store with conditional writes. A request ends within a few seconds, is sent only once,
-/// and never throws. The simulator has its own implementation.</summary>
+/// <summary>Small objects in a store with conditional writes. A request ends within seconds, is sent again only if
+/// the store has asked for a pause, and never throws. The simulator has its own implementation.</summary>
 public interface IObjectStore
 {
     /// <summary>Reads an object.</summary>

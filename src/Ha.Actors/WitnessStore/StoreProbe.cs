@@ -13,6 +13,7 @@ public sealed class StoreProbe(IObjectStore store, string url, string name, stri
 
     private const int Races = 3, Writers = 4;
 
+    private readonly ConditionalWriter _writer = new(store, url, name);
     private int _writes;
 
     /// <summary>Replaces the object once. Returns the problem, or empty.</summary>
@@ -75,5 +76,5 @@ public sealed class StoreProbe(IObjectStore store, string url, string name, stri
     private async Task<StoreAnswer> Replace() =>
         await store.Read(url, name) is var read && read.Outcome == StoreOutcome.Failed ? read : await Write(read.Tag);
 
-    private Task<StoreAnswer> Write(string? tag) => store.Write(url, name, $"{nonce} {_writes++}\n", tag);
+    private Task<StoreAnswer> Write(string? tag) => _writer.Write(name, $"{nonce} {_writes++}\n", tag);
 }

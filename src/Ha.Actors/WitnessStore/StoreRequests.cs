@@ -16,6 +16,8 @@ internal sealed class StoreRequests(IObjectStore store, ReplicaView view, string
 {
     private string RecordName => $"ha-{view.ClusterId}.json";
 
+    private string TestName => $"ha-{view.ClusterId}.test-{view.Self}";
+
     public Task<RecordResult> Claim(DueClaim claim) =>
         Update(claim.Store, record => StoreRecordRules.ToClaim(record, view.Self, claim));
 
@@ -36,7 +38,7 @@ internal sealed class StoreRequests(IObjectStore store, ReplicaView view, string
             return new(target, test, result.Problem) { IsRecordLost = result.IsRefused };
         }
 
-        var probe = new StoreProbe(store, target.Url, $"ha-{view.ClusterId}.test-{view.Self}", nonce);
+        var probe = new StoreProbe(store, target.Url, TestName, nonce);
         var problem = test == StoreTest.None ? ""
             : await (test == StoreTest.Write ? probe.TestWrite() : probe.TestConditions());
         return new(target, test, problem) { Created = created };
@@ -59,7 +61,8 @@ internal sealed class StoreRequests(IObjectStore store, ReplicaView view, string
         }
 
         var next = new StoreRecord(inUse.Id, write.Epoch, [.. write.Holders], nonce);
-        var written = await store.Write(inUse.Url, RecordName, next.ToText(), read.Tag);
+        var writer = new ConditionalWriter(store, inUse.Url, TestName);
+        var written = await writer.Write(RecordName, next.ToText(), read.Tag);
         return written.Outcome switch
         {
             StoreOutcome.Done => new(""),
