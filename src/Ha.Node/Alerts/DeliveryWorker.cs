@@ -15,6 +15,7 @@ internal sealed class DeliveryWorker
     private readonly DispatchTerm _term;
     private readonly CancellationTokenSource _closed = new();
     private readonly Lock _gate = new();
+    private readonly ResolvedAlerts _resolved = new();
     private volatile Alert _alert;
     private volatile bool _isUnresponsive;
     private long _handled;
@@ -99,7 +100,7 @@ internal sealed class DeliveryWorker
         while (_alert.Path == Alert.Alertmanager && await Task.WhenAny(RepeatPause(), reading) != reading)
         {
             _closed.Token.ThrowIfCancellationRequested();
-            await RepeatOpenConditions();
+            await RepeatConditions();
             _repeatPause = null;
         }
 
@@ -122,24 +123,35 @@ internal sealed class DeliveryWorker
 
     private Task RepeatPause() => _repeatPause ??= Task.Delay(PagerFormats.RepeatInterval, _ports.Time, _closed.Token);
 
-    // This runs between deliveries, so that a repetition cannot follow the end of its condition.
-    private async Task RepeatOpenConditions()
+    // This runs between deliveries, so that a repetition cannot follow a later change of its condition.
+    private async Task RepeatConditions()
     {
         await _term.WaitUntilMaySend(_closed.Token);
-        var (alert, now) = (_alert, _ports.Time.GetUtcNow());
-        var open = _term.OpenConditions(Handled).Select(one => ConditionAlerts.Of(new(one, IsOver: false)));
-        foreach (var (place, firing) in open.Where(one => AlertChecks.IsSubscribed(alert, one)).Index())
+        var (alert, now, open) = (_alert, _ports.Time.GetUtcNow(), _term.OpenConditions(Handled));
+        var firing = open.Select((one, place) =>
+            new AlertEntry(place, ConditionAlerts.Of(new(one, IsOver: false)), now, now.ToUnixTimeSeconds()));
+        foreach (var entry in firing.Concat(_resolved.Due(open, now))
+            .Where(one => AlertChecks.IsSubscribed(alert, one.Event)))
         {
-            var entry = new AlertEntry(place, firing, now, now.ToUnixTimeSeconds());
-            if (_closed.IsCancellationRequested || (await Send(alert, entry)).Error.Length > 0)
+            if (_closed.IsCancellationRequested || await Send(alert, entry) is { IsFinal: false })
             {
                 return;
             }
         }
     }
 
-    private Task<DeliveryResult> Send(Alert alert, AlertEntry entry) => AlertReceivers.Guarded(
-        () => _ports.Receiver.Send(AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End), _ports.End);
+    private async Task<DeliveryResult> Send(Alert alert, AlertEntry entry)
+    {
+        var result = await AlertReceivers.Guarded(
+            () => _ports.Receiver.Send(AlertNotification.Of(alert, _recipient, entry, _term.Cib), _ports.End),
+            _ports.End);
+        if (alert.Path == Alert.Alertmanager)
+        {
+            _resolved.OnSent(entry, isDelivered: result.Error.Length == 0, _ports.Time.GetUtcNow());
+        }
+
+        return result;
+    }
 
     private async Task Deliver(AlertEntry entry)
     {

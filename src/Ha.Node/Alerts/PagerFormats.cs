@@ -14,14 +14,16 @@ internal static class PagerFormats
     /// <summary>Alertmanager forgets its alerts when it restarts, and expects clients to repeat them.</summary>
     public static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long an alert fires unless it is repeated. Alertmanager's default of five minutes would resolve the
+    /// outage of a cluster that can no longer send anything.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
+
     private const string AlertsPath = "/api/v2/alerts";
     private const string TestCode = "test";
 
     // PagerDuty's limits.
     private const int MaxKeyLength = 255, MaxSummaryLength = 1024;
 
-    // Alertmanager's default of five minutes would resolve the outage of a cluster that can no longer send anything.
-    private static readonly TimeSpan s_lifetime = TimeSpan.FromDays(7);
     private static readonly TimeSpan s_testLifetime = TimeSpan.FromMinutes(5);
 
     /// <summary>Accepts Alertmanager's base URL, or that of its endpoint.</summary>
@@ -36,7 +38,7 @@ internal static class PagerFormats
     public static JsonArray ForAlertmanager(AlertNotification notification)
     {
         var (record, isOver) = ChangeOf(notification);
-        var lifetime = record.Code == TestCode ? s_testLifetime : s_lifetime;
+        var lifetime = record.Code == TestCode ? s_testLifetime : Lifetime;
 
         // An end counts only if it is in the past by Alertmanager's clock. Of two starts, it keeps the earlier one.
         var at = isOver ? notification.At.AddSeconds(-ConditionMachine.EndDelaySeconds) : notification.At;

@@ -22,8 +22,9 @@ public sealed partial class AlertTakeoverTests
         Until(() => PassMinute() && Count("WARNING: ending") >= 3);
 
         Commit(ending.Remove(_cib.Configuration));
-        Until(() => Count("RESOLVED: ending") == 1);
+        Until(() => Count("RESOLVED: ending") >= 1);
         var (ended, lasting) = (Count("WARNING: ending"), Count("WARNING: lasting"));
+        Pass(TimeSpan.Zero, () => Count("RESOLVED: ending") >= 2);
         Until(() => PassMinute() && Count("WARNING: lasting") >= lasting + 2);
         Assert.Equal(ended, Count("WARNING: ending"));
 
