@@ -9,9 +9,9 @@ namespace Ha.Page.Tests;
 /// <summary>A node's page on the network, as node.conf turns it on: by TLS, on loopback.</summary>
 internal sealed class ServedPage : IAsyncDisposable
 {
-    private readonly WebUiServer _server;
+    private readonly Listener _server;
 
-    private ServedPage(WebUiServer server, string address, string fingerprint) =>
+    private ServedPage(Listener server, string address, string fingerprint) =>
         (_server, Address, Fingerprint) = (server, address, fingerprint);
 
     public string Address { get; }
@@ -25,7 +25,7 @@ internal sealed class ServedPage : IAsyncDisposable
         var settings = new NodeSettings { StateDirectory = cluster.Folder, Page = new WebSettings { Listen = place } };
         var said = new TaskCompletionSource<(bool IsTrouble, string Text)>(
             TaskCreationOptions.RunContinuationsAsynchronously);
-        var server = new WebUiServer(
+        var server = WebUiServer.Start(
             settings, cluster.Routes, log, TimeProvider.System,
             (isTrouble, text) => said.TrySetResult((isTrouble, text)));
         var (isTrouble, text) = await said.Task;

@@ -22,6 +22,9 @@ public static class NodeRecords
     /// <summary>Why the web certificate must be replaced.</summary>
     public const string Certificate = "#web-certificate";
 
+    /// <summary>The addresses of node.conf on which the daemon cannot listen, and why.</summary>
+    public const string Listeners = "#listeners-failed";
+
     /// <summary>An event that the node has observed without quorum.</summary>
     public const string LocalEvent = "#local-event";
 
@@ -32,7 +35,7 @@ public static class NodeRecords
         .. OfEveryNode("the daemon", DiskReport.Attribute, LinkReport.Attribute, DaemonGraceReport.Attribute, Pacemaker),
         .. OfEveryNode("the membership", NodeKeyRules.Attribute, NodeKeyRules.RotationAttribute),
         .. OfEveryNode("alerts", FailingAlerts.Attribute, LocalEvent),
-        .. OfEveryNode("the web UI", Certificate),
+        .. OfEveryNode("the web UI", Certificate, Listeners),
         .. OfEveryNode("'ha node patch'", WitnessRules.PatchRequestAttribute),
         .. OfEveryNode("fencing", SbdReport.Attribute),
         .. RecordKind.Attributes("fencing", WatchdogProof.DriverAttribute),

@@ -31,6 +31,10 @@ internal static class NodeConditions
         "certificate-expiry", Severity.Warning, "A node's TLS certificate is invalid, or expires soon.",
         "Check the host's clock, and replace the certificate.");
 
+    public static readonly ConditionKind Listener = new(
+        "listener-failed", Severity.Warning, "A node cannot serve its metrics, health checks or web UI.",
+        "Free the port, or correct `node.conf` and restart the daemon.");
+
     public static readonly ConditionKind Pacemaker = new(
         "pacemaker-running", Severity.Warning, "Pacemaker runs beside ha, and can start a second copy.",
         "Follow the steps in the text, in their order.");
@@ -49,7 +53,8 @@ internal static class NodeConditions
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
         SecondManagers(input.Cib).Concat(Takeovers(input.Cib)).Concat(Unavailable(input))
-            .Concat(FullDisks(input.Cib)).Concat(Certificates(input.Cib)).Concat(Patch(input.Cib));
+            .Concat(FullDisks(input.Cib)).Concat(Certificates(input.Cib)).Concat(Listeners(input.Cib))
+            .Concat(Patch(input.Cib));
 
     /// <summary>Returns the keys of the conditions that keep resources off a node.</summary>
     public static IEnumerable<string> KeysOf(string node) => new[]
@@ -155,6 +160,14 @@ internal static class NodeConditions
         select Certificate.Of(
             state.Name, $"On {state.Name}, the TLS certificate {problem}. The web UI or the metrics endpoint uses it.",
             $"Check the clock on {state.Name}, and replace the certificate. The daemon loads it without a restart.");
+
+    private static IEnumerable<Condition> Listeners(Cib cib) =>
+        from state in cib.Status.Nodes
+        let problem = state.Attributes.FindFirst(NodeRecords.Listeners)?.Value
+        where problem is not null && state is { IsMember: true, IsProcessUp: true }
+        select Listener.Of(
+            state.Name, $"The daemon on {state.Name} cannot listen on {problem}. It keeps trying.",
+            $"Run 'ss -ltnp' on {state.Name} to see who has the port, or correct node.conf there and restart the daemon.");
 
     private static IEnumerable<Condition> Patch(Cib cib) => PatchLock.Of(cib) switch
     {

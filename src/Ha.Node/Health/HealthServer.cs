@@ -8,52 +8,17 @@ namespace Ha.Node.Health;
 
 /// <summary>Answers load balancers' health checks over HTTP; see <see cref="HealthChecks"/>. There is no
 /// authentication, and a response has only a status code.</summary>
-internal sealed class HealthServer : IAsyncDisposable
+internal static class HealthServer
 {
     // Cloud load balancers probe from many addresses at once.
     private const int MaxConnections = 256;
 
-    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _end = new();
-    private readonly Task _work;
-
-    /// <summary>Starts the server. If the address is not yet assigned or is in use, binding is retried.</summary>
+    /// <summary>Starts the server.</summary>
     /// <param name="log">Logs a message; the flag is true for a warning.</param>
-    public HealthServer(IPEndPoint address, INodeGateway node, TimeProvider time, Action<bool, string> log) =>
-        _work = Serve(address, node, time, log);
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await _end.CancelAsync();
-        await _work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _end.Dispose();
-    }
-
-    private async Task Serve(IPEndPoint address, INodeGateway node, TimeProvider time, Action<bool, string> log)
-    {
-        for (var isFirst = true; ; isFirst = false)
-        {
-            await using var app = Build(address, node);
-            try
-            {
-                await app.StartAsync(_end.Token);
-                log(false, $"Serving health checks at http://{address}/");
-                await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
-            }
-            catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
-            {
-                if (isFirst)
-                {
-                    log(true, $"Cannot listen on {address} (health.listen): {e.Message.TrimEnd('.')}. Retrying every {s_retryInterval.TotalSeconds:0} s.");
-                }
-
-                await Task.Delay(s_retryInterval, time, _end.Token);
-            }
-        }
-    }
+    public static Listener Start(IPEndPoint address, INodeGateway node, TimeProvider time, Action<bool, string> log) =>
+        new("health.listen", address, () => (Build(address, node), $"Serving health checks at http://{address}/"), time, log);
 
     private static WebApplication Build(IPEndPoint address, INodeGateway node)
     {

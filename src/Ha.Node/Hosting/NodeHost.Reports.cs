@@ -6,6 +6,7 @@ using Ha.Health.Records;
 using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.Node.Api;
 using Ha.Node.Takeover;
 using Ha.Node.Web;
 using Ha.Resources.Linux;
@@ -37,7 +38,21 @@ internal sealed partial class NodeHost
         PacemakerSource() with { Interval = PacemakerCheck.Interval },
         CertificateSource() with { Interval = CertificateWatch.Interval },
         TakeoverSource(),
+        ListenerSource(),
     ];
+
+    private void OnListenerChanged(bool isWarning, string text)
+    {
+        LogInfoOrWarning(isWarning, text);
+        OnReportsChanged();
+    }
+
+    // A server that listens on a virtual IP is meant to run only on the node that has it.
+    private ReportSource.Known ListenerSource() => new(NodeRecords.Listeners, view => string.Join(
+        "; ", from listener in (Listener?[])[_metrics?.Listener, _health, _webUi]
+              where listener is { Problem: not null } && !(listener.LacksAddress
+                  && VirtualAddresses.HoldersOf(view.Cib.Configuration, listener.Address.Address).Any())
+              select listener.Problem) is [_, ..] text ? text : null);
 
     private ReportSource.Known RotationSource() =>
         new(NodeKeyRules.RotationAttribute, _ => _link is EmbeddedLink { IsRotationUnfinished: true } ? "true" : null);

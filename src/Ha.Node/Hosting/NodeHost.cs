@@ -80,7 +80,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly PlanCache _plans = new();
     private readonly StartedDefinitionFiles _definitions;
     private readonly MetricsCollector? _metrics;
-    private HealthServer? _health;
+    private Listener? _health;
     private volatile LocalStopsChanged _localStops = new([]);
     private readonly TaskCompletionSource<int> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ILoggingAdapter _log;
@@ -97,7 +97,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private TaskCompletionSource _stateChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ApiRoutes? _routes;
     private ApiServer? _api;
-    private WebUiServer? _webUi;
+    private Listener? _webUi;
     private long _requests;
 
     public NodeHost(NodeSettings settings)
@@ -203,11 +203,12 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var routes = _routes = new ApiRoutes(this, access, _plans, _metrics);
         await StartupWaits.Loaded(this, _initialView, End);
         _api = await ApiServer.Start(_settings.Socket, routes, SocketAuthorizer.OfHost(access), cancel);
-        _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), LogInfoOrWarning);
+        _metrics?.Open(_settings.Metrics, new WebCertificate(_settings, TimeProvider.System), OnListenerChanged);
         _health = _settings.HealthListen is { } address
-            ? new HealthServer(address, this, TimeProvider.System, LogInfoOrWarning) : null;
+            ? HealthServer.Start(address, this, TimeProvider.System, OnListenerChanged) : null;
         _webUi = _settings.Page.Listen is null
-            ? null : new WebUiServer(_settings, routes, access, TimeProvider.System, LogInfoOrWarning);
+            ? null : WebUiServer.Start(_settings, routes, access, TimeProvider.System, OnListenerChanged);
+        OnReportsChanged();
     }
 
     /// <inheritdoc/>

@@ -68,6 +68,9 @@ internal sealed class MetricsCollector : IAsyncDisposable
     /// <summary>Supplies the alert delivery counters.</summary>
     public Func<IReadOnlyList<AlertCounts>> Alerts { get; init; } = static () => [];
 
+    /// <summary>The Prometheus endpoint; null if there is none.</summary>
+    public Listener? Listener { get; private set; }
+
     /// <summary>Updates the counters from committed changes.</summary>
     public void OnCommitted(ReplicaView view, ValueList<CommittedChange> changes) =>
         _tally.OnCommitted(view, changes, _time.GetUtcNow());
@@ -111,8 +114,8 @@ internal sealed class MetricsCollector : IAsyncDisposable
     {
         if (settings.Listen is not null)
         {
-            _outputs.Add(new MetricsServer(
-                settings, this, settings.IsEncrypted ? certificate : null, _time, log));
+            _outputs.Add(Listener = MetricsServer.Start(
+                settings.Listen, this, settings.IsEncrypted ? certificate : null, _time, log));
         }
 
         if (settings.Collector is not null)

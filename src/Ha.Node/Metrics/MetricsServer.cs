@@ -1,7 +1,6 @@
-using System.Security.Cryptography;
+using System.Net;
 using Ha.Api;
 using Ha.Node.Api;
-using Ha.Node.Settings;
 using Ha.Node.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -11,27 +10,31 @@ namespace Ha.Node.Metrics;
 
 /// <summary>Serves /metrics to Prometheus over TCP, optionally with TLS. There is no authentication: the endpoint is
 /// read-only and exposes only names and states.</summary>
-internal sealed class MetricsServer : IAsyncDisposable
+internal static class MetricsServer
 {
     /// <summary>The connection limit, sized for a few Prometheus servers with one connection each.</summary>
     public const int MaxConnections = 16;
 
-    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _end = new();
-    private readonly Task _work;
-
-    /// <summary>Starts the server. If the address is not yet assigned or is in use, binding is retried until it
-    /// succeeds.</summary>
-    /// <param name="settings">The listen address.</param>
+    /// <summary>Starts the server.</summary>
+    /// <param name="address">The listen address.</param>
     /// <param name="source">The source of the metrics.</param>
     /// <param name="certificate">The server certificate; null to serve without TLS.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Logs a message; the flag is true for a warning.</param>
-    public MetricsServer(
-        MetricsSettings settings, MetricsCollector source, WebCertificate? certificate, TimeProvider time,
-        Action<bool, string> log) => _work = Serve(settings, source, certificate, time, log);
+    public static Listener Start(
+        IPEndPoint address, MetricsCollector source, WebCertificate? certificate, TimeProvider time,
+        Action<bool, string> log) => new(
+        "metrics.listen", address,
+        () =>
+        {
+            certificate?.Prepare();
+            certificate?.Current();
+            var started = $"Serving metrics at http{(certificate is null ? "" : "s")}://{address}/metrics";
+            return (Build(address, source, certificate), started);
+        },
+        time, log);
 
     /// <summary>Responds to a scrape with the metrics text, or with an error for an invalid query.</summary>
     public static async Task Handle(HttpContext context, MetricsCollector source)
@@ -53,51 +56,7 @@ internal sealed class MetricsServer : IAsyncDisposable
         await context.Response.Body.WriteAsync(text, context.RequestAborted);
     }
 
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        await _end.CancelAsync();
-        await _work;
-        _end.Dispose();
-    }
-
-    private async Task Serve(
-        MetricsSettings settings, MetricsCollector source, WebCertificate? certificate, TimeProvider time,
-        Action<bool, string> log)
-    {
-        var hasFailed = false;
-        try
-        {
-            while (true)
-            {
-                await using var app = Build(settings, source, certificate);
-                try
-                {
-                    certificate?.Prepare();
-                    certificate?.Current();
-                    await app.StartAsync(_end.Token);
-                    log(false, $"Serving metrics at http{(certificate is null ? "" : "s")}://{settings.Listen}/metrics");
-                    await Task.Delay(Timeout.InfiniteTimeSpan, time, _end.Token);
-                }
-                catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
-                {
-                    if (!hasFailed)
-                    {
-                        log(true, $"Cannot serve metrics on {settings.Listen} (metrics.listen): {e.Message.TrimEnd('.')}. Retrying until it succeeds.");
-                    }
-
-                    hasFailed = true;
-                    await Task.Delay(s_retryInterval, time, _end.Token);
-                }
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // Disposed; stop serving.
-        }
-    }
-
-    private static WebApplication Build(MetricsSettings settings, MetricsCollector source, WebCertificate? certificate)
+    private static WebApplication Build(IPEndPoint address, MetricsCollector source, WebCertificate? certificate)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(options =>
@@ -105,7 +64,7 @@ internal sealed class MetricsServer : IAsyncDisposable
             ApiServer.ApplyLimits(options);
             FairConnectionLimit.Apply(options, MaxConnections);
             options.Limits.MaxRequestBodySize = 0;
-            options.Listen(settings.Listen!, listen =>
+            options.Listen(address, listen =>
             {
                 if (certificate is not null)
                 {

@@ -14,7 +14,7 @@ public sealed class HealthPortTests
         var address = new IPEndPoint(IPAddress.Loopback, TestPorts.Next());
         var listening = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var server =
-            new HealthServer(address, node, TimeProvider.System, (_, _) => listening.TrySetResult());
+            HealthServer.Start(address, node, TimeProvider.System, (_, _) => listening.TrySetResult());
         await listening.Task;
         var idle = Enumerable.Range(0, 300).Select(_ => new TcpClient(AddressFamily.InterNetwork)).ToList();
         try

@@ -74,6 +74,7 @@ public sealed class ConditionTests
         ["cluster-clock-wrong"] = Commands("transient n1 #clock-offset 900; transient n2 #clock-offset 900; transient n3 #clock-offset 901", "property ha-record-clock-correction 900"),
         ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
         ["certificate-expiry/n3"] = Attribute(NodeRecords.Certificate, "expired"),
+        ["listener-failed/n3"] = Attribute(NodeRecords.Listeners, "0.0.0.0:9664"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
         ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),
         ["resource-down/web"] = Commands("lose n2", "settle"),
