@@ -41,9 +41,13 @@ internal static class ApiLimits
     /// single argument.</summary>
     public const long MaxToolBytes = 128 * 1024;
 
-    /// <summary>Maximum number of responses being built and sent at once, counted separately for root and for all other
-    /// users. Each can hold the entire cluster state.</summary>
-    public const int MaxResponsesAtOnce = 16;
+    /// <summary>Maximum total size of the long responses that clients have yet to read, counted separately for root and
+    /// for all other users.</summary>
+    public const long MaxBufferedBytes = 32 * 1024 * 1024;
+
+    /// <summary>How long a client may take to read a response while others wait because of
+    /// <see cref="MaxBufferedBytes"/>.</summary>
+    public static readonly TimeSpan ReadTimeAtLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>Minimum transfer rate of a body, enforced after <see cref="MinRateGracePeriod"/>.</summary>
     public const double MinBodyBytesPerSecond = 1024;

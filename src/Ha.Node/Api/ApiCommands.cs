@@ -36,15 +36,8 @@ internal static class ApiCommands
     /// stderr.</summary>
     public static Task Send(HttpContext context, int code, string output, string error)
     {
-        var first = Encoding.UTF8.GetBytes(output);
-        byte[] bytes =
-        [
-            .. Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{code} {first.Length}\n")), .. first,
-            .. Encoding.UTF8.GetBytes(error),
-        ];
         context.Response.ContentType = "application/octet-stream";
-        context.Response.ContentLength = bytes.Length;
-        return ConcurrencyLimiter.WithSlot(
-            context, () => context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask());
+        return ResponseBuffers.Of(context).Begin(context, () => Encoding.UTF8.GetBytes(string.Create(
+            CultureInfo.InvariantCulture, $"{code} {Encoding.UTF8.GetByteCount(output)}\n{output}{error}")));
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Ha.Api;
 using Ha.Api.Replies;
@@ -19,6 +20,8 @@ namespace Ha.Node.Api;
 /// authorized by their socket credentials (SO_PEERCRED) before any request is read.</summary>
 internal sealed class ApiServer : IAsyncDisposable
 {
+    private const string JsonType = "application/json; charset=utf-8";
+
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
 
@@ -62,6 +65,7 @@ internal sealed class ApiServer : IAsyncDisposable
         var app = builder.Build();
         app.UseExceptionHandler(ExceptionHandling);
         app.Use(DescribeErrors);
+        app.Use(ResponseBuffers.Finish);
         app.UseRouting();
         routes.Map(app);
         await app.StartAsync(cancel);
@@ -88,22 +92,23 @@ internal sealed class ApiServer : IAsyncDisposable
         File.Delete(_socket);
     }
 
-    /// <summary>Writes a JSON response. Waits first if too many responses are already in progress (see
-    /// <see cref="ConcurrencyLimiter"/>).</summary>
+    /// <summary>Begins to send a JSON response; see <see cref="ResponseBuffers"/>.</summary>
     internal static Task Write<T>(HttpContext context, T reply, JsonTypeInfo<T> type,
-        int status = StatusCodes.Status200OK) =>
-        ConcurrencyLimiter.WithSlot(context, () => WriteNow(context, reply, type, status));
-
-    private static Task WriteNow<T>(HttpContext context, T reply, JsonTypeInfo<T> type, int status)
+        int status = StatusCodes.Status200OK)
     {
         context.Response.StatusCode = status;
-        context.Response.ContentType = "application/json";
-        return context.Response.WriteAsJsonAsync(reply, type, cancellationToken: context.RequestAborted);
+        context.Response.ContentType = JsonType;
+        return ResponseBuffers.Of(context).Begin(context, () => JsonSerializer.SerializeToUtf8Bytes(reply, type));
     }
 
     /// <summary>Writes a JSON error response, with the exit code that the CLI should use.</summary>
-    internal static Task Refuse(HttpContext context, int status, int code, string text) =>
-        WriteNow(context, new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply, status);
+    internal static Task Refuse(HttpContext context, int status, int code, string text)
+    {
+        context.Response.StatusCode = status;
+        return context.Response.WriteAsJsonAsync(
+            new ErrorReply { Code = code, Text = text }, ReplyJson.Default.ErrorReply, JsonType,
+            context.RequestAborted);
+    }
 
     /// <summary>Returns the <see cref="Author.Text"/> of the user who made the request.</summary>
     internal static string PrincipalOf(HttpContext context) =>

@@ -36,6 +36,7 @@ internal static class WebUiServer
         options => options.Listen(settings.Page.Listen!, listen => listen.UseHttps(certificate.Handshake())),
         app =>
         {
+            app.Use(ResponseBuffers.Finish);
             app.UseRouting();
             routes.Map(app);
         });
