@@ -70,6 +70,8 @@ def debian_packages(areas: Iterable[str]) -> list[str]:
 
 def steps_for(suite: Suite) -> dict[str, Work]:
     """The preparations that need root, by name. Each does nothing if its result exists."""
+    if suite.project != LAB_PROJECT and suite.area == "integration":
+        return {"MinIO from conda-forge": conda.MINIO.install}
     if suite.project != LAB_PROJECT:
         return {"database servers from conda-forge": _install_databases} if suite.area == "databases" else {}
     steps = {command.removeprefix("env "): _command(*command.split()) for command in ROOTS.get(suite.area, ())}

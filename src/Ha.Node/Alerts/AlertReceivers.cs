@@ -3,6 +3,7 @@ using Ha.Health.Alerts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.Alerts;
@@ -11,13 +12,15 @@ namespace Ha.Node.Alerts;
 /// or this host's journal.</summary>
 /// <param name="secrets">Resolves the secrets that alerts refer to.</param>
 /// <param name="journal">Writes a line to the journal.</param>
-internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal) : IAlertReceiver, IDisposable
+/// <param name="proxy">Makes the HTTP client.</param>
+internal sealed class AlertReceivers(SecretStore secrets, Action<string> journal, SiteProxy proxy)
+    : IAlertReceiver, IDisposable
 {
     // A dummy parameter name under which the recipient is passed to the secret store together with the alert's
     // parameters. The space keeps it from colliding with a real parameter name.
     private const string Recipient = "a recipient";
 
-    private readonly WebhookReceiver _web = new();
+    private readonly WebhookReceiver _web = new(proxy);
     private readonly MailReceiver _mail = new();
 
     /// <inheritdoc/>

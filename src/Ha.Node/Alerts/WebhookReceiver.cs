@@ -3,17 +3,16 @@ using System.Text;
 using System.Text.Json;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
+using Ha.Resources.Proxy;
 
 namespace Ha.Node.Alerts;
 
 /// <summary>Posts a notification as JSON to the recipient's URL.</summary>
-internal sealed class WebhookReceiver : IAlertReceiver, IDisposable
+internal sealed class WebhookReceiver(SiteProxy proxy) : IAlertReceiver, IDisposable
 {
     // Created lazily: most clusters have no webhook and need not load the HTTP client.
-    private readonly Lazy<HttpClient> _client = new(() => new HttpClient(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-    }));
+    private readonly Lazy<HttpClient> _client =
+        new(() => proxy.NewClient(followsRedirects: false, Timeout.InfiniteTimeSpan));
 
     /// <inheritdoc/>
     /// <remarks>If the server closes the connection without a response, the request is retried once immediately. The

@@ -50,7 +50,8 @@ internal static class AlertCommands
             return code;
         }
 
-        using var receivers = new AlertReceivers(settings.OpenSecrets(), call.Error.WriteLine);
+        using var receivers = new AlertReceivers(
+            settings.OpenSecrets(), call.Error.WriteLine, settings.Proxy(isDaemon: false));
         var reply = await SendTest(
             receivers, alerts.Where(alert => name is null || alert.Id == name), cib, state.Node, cancel);
         call.Print(reply, ReplyJson.Default.AlertTestReply, TextOf);

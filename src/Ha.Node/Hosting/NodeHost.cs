@@ -122,7 +122,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             settings.Name, Cib.Empty, new EpochState.Inactive("The ha daemon is starting.", false, TimeSpan.Zero), 0, []);
         var secrets = OpenSecrets();
         _history = new HistoryRecorder(settings, secrets, () => View, message => _node?.Tell(message), OnHistory);
-        _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text));
+        _receivers = new AlertReceivers(secrets, text => Log(LogLevel.InfoLevel, text), settings.Proxy(isDaemon: true));
         _deliveries = new FailureTrackingReceiver(_receivers, TimeProvider.System, OnReportsChanged);
         _quietLog = new QuietLogTimer(TimeProvider.System, SignalChange);
         (_alerts, _localEvents, _stateTimes) = CreateReporting();
@@ -315,7 +315,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Started = _definitions,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             Network = new HostNetwork(() => _link.RingAddresses),
-            Objects = new S3Store(OpenSecrets()),
+            Objects = new S3Store(OpenSecrets(), _settings.Proxy(isDaemon: true)),
             IsSendingAlerts = () => _alerts.IsFlushing,
         };
     }

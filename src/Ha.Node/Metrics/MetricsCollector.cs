@@ -9,6 +9,7 @@ using Ha.Node.Api;
 using Ha.Node.Events;
 using Ha.Node.Settings;
 using Ha.Node.Web;
+using Ha.Resources.Proxy;
 
 namespace Ha.Node.Metrics;
 
@@ -62,11 +63,15 @@ internal sealed class MetricsCollector : IAsyncDisposable
             ? new MetricsCollector(incarnation, node, plans, TimeProvider.System, RouterReadings.Of(settings.Socket))
             {
                 Alerts = alerts,
+                Proxy = settings.Proxy(isDaemon: true),
             }
             : null;
 
     /// <summary>Supplies the alert delivery counters.</summary>
     public Func<IReadOnlyList<AlertCounts>> Alerts { get; init; } = static () => [];
+
+    /// <summary>Makes the HTTP client of the OTLP push.</summary>
+    public SiteProxy Proxy { get; init; } = SiteProxy.None;
 
     /// <summary>The Prometheus endpoint; null if there is none.</summary>
     public Listener? Listener { get; private set; }
@@ -120,7 +125,7 @@ internal sealed class MetricsCollector : IAsyncDisposable
 
         if (settings.Collector is not null)
         {
-            _outputs.Add(new MetricsPush(settings, this, _node.View.Self, _time, log));
+            _outputs.Add(new MetricsPush(settings, this, _node.View.Self, Proxy, _time, log));
         }
     }
 

@@ -1,4 +1,5 @@
 using Ha.Node.Settings;
+using Ha.Resources.Proxy;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
@@ -11,6 +12,7 @@ internal sealed class MetricsPush : IAsyncDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
+    private readonly HttpClient _http;
     private readonly MetricExport _export;
     private readonly CancellationTokenSource _end = new();
     private readonly Task _work;
@@ -19,11 +21,14 @@ internal sealed class MetricsPush : IAsyncDisposable
     /// <param name="settings">The collector URL and the interval.</param>
     /// <param name="source">The source of the metrics.</param>
     /// <param name="node">This node's name.</param>
+    /// <param name="proxy">Makes the HTTP client.</param>
     /// <param name="time">The clock.</param>
     /// <param name="log">Logs a message; the flag is true for a warning.</param>
     public MetricsPush(
-        MetricsSettings settings, MetricsCollector source, string node, TimeProvider time, Action<bool, string> log)
+        MetricsSettings settings, MetricsCollector source, string node, SiteProxy proxy, TimeProvider time,
+        Action<bool, string> log)
     {
+        _http = proxy.NewClient(followsRedirects: true, s_timeout);
         _export = new MetricExport(
             source.Meter,
             cluster =>
@@ -34,6 +39,7 @@ internal sealed class MetricsPush : IAsyncDisposable
             builder => builder.AddReader(new BaseExportingMetricReader(new OtlpMetricExporter(new OtlpExporterOptions
             {
                 Endpoint = settings.Collector!,
+                HttpClientFactory = () => _http,
                 Protocol = OtlpExportProtocol.HttpProtobuf,
                 TimeoutMilliseconds = (int)s_timeout.TotalMilliseconds,
             }))));
@@ -46,6 +52,7 @@ internal sealed class MetricsPush : IAsyncDisposable
         await _end.CancelAsync();
         await _work;
         _export.Dispose();
+        _http.Dispose();
         _end.Dispose();
     }
 

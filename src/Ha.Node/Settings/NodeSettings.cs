@@ -3,6 +3,7 @@ using Ha.Resources.Agents;
 using Ha.Resources.Agents.Lsb;
 using Ha.Resources.Agents.Ocf;
 using Ha.Resources.Fencing;
+using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 using Ha.Resources.Watchdog;
 
@@ -114,6 +115,9 @@ internal sealed record NodeSettings
         new AgentEnvironment(EnvironmentFile).Read(diagnostics);
         return diagnostics.Items;
     }
+
+    /// <summary>Returns the source of HTTP clients for servers outside the cluster.</summary>
+    public SiteProxy Proxy(bool isDaemon) => new(new(EnvironmentFile)) { IsDaemon = isDaemon };
 
     /// <summary>Returns this node's fence agents.</summary>
     public FenceAgents FenceAgentsWith(SecretStore secrets) =>

@@ -7,6 +7,7 @@ using Amazon.S3.Model;
 using Ha.Actors.WitnessStore;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 
 namespace Ha.Node.WitnessStore;
@@ -14,11 +15,18 @@ namespace Ha.Node.WitnessStore;
 /// <summary>An object store with Amazon S3's API. The credentials, the region and the endpoint are always given, so the
 /// library never asks a metadata address for them.</summary>
 /// <param name="secrets">Has the credentials. They are read for each request, so a new key needs no restart.</param>
-internal sealed class S3Store(SecretStore secrets) : IObjectStore
+/// <param name="proxy">Makes the HTTP client.</param>
+internal sealed class S3Store(SecretStore secrets, SiteProxy proxy) : IObjectStore
 {
     private const int MaxBytes = 16 * 1024;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
+
+    // Cloudflare R2 allows one write a second for each object. The first pause is shorter, because a claim is urgent.
+    private static readonly int[] s_pausesMs = [300, 800, 1100, 1100];
+
+    private readonly Lazy<HttpClient> _http =
+        new(() => proxy.NewClient(followsRedirects: false, Timeout.InfiniteTimeSpan));
 
     private Connection? _last;
 
@@ -40,7 +48,14 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
                 BucketName = place.Bucket, Key = place.Prefix + name, ContentBody = text, UseChunkEncoding = false,
                 IfMatch = tag, IfNoneMatch = tag is null ? "*" : null,
             };
-            return new(StoreOutcome.Done, Tag: (await client.PutObjectAsync(request, cancel)).ETag);
+            try
+            {
+                return new(StoreOutcome.Done, Tag: (await client.PutObjectAsync(request, cancel)).ETag);
+            }
+            catch (AmazonServiceException e) when (e is { StatusCode: HttpStatusCode.NotImplemented } or { ErrorCode: "NotImplemented" })
+            {
+                return new(StoreOutcome.Failed, $"{StoreProbe.Unsuitable}does not implement conditional writes");
+            }
         });
 
         // Amazon answers If-Match with 404 once the object is gone.
@@ -61,9 +76,29 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
             (_, "RequestTimeTooSkewed") => Failed("rejects this host's time"),
             (_, "AuthorizationHeaderMalformed" or "PermanentRedirect") =>
                 Failed($"does not serve the bucket for the region {place.Region}; correct the host, or add ?region=REGION"),
+            _ when IsThrottled(error) => Failed($"keeps refusing requests as too frequent (HTTP status {(int)error.StatusCode})"),
             (0, _) => Failed($"has failed: {CauseOf(error)}"),
             var (status, code) => Failed($"answers with HTTP status {(int)status} ({SafeText.Of(code ?? "no code")})"),
         };
+    }
+
+    private static bool IsThrottled(AmazonServiceException error) =>
+        error is { StatusCode: HttpStatusCode.TooManyRequests } or { ErrorCode: "SlowDown" };
+
+    private static async Task<StoreAnswer> RepeatWhileThrottled(Func<CancellationToken, Task<StoreAnswer>> request)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            try
+            {
+                using var limit = new CancellationTokenSource(s_timeout, TimeProvider.System);
+                return await request(limit.Token);
+            }
+            catch (AmazonServiceException e) when (IsThrottled(e) && attempt < s_pausesMs.Length)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(s_pausesMs[attempt]), TimeProvider.System);
+            }
+        }
     }
 
     private static string CauseOf(Exception error) => SafeText.Of(error.GetBaseException().Message).TrimEnd('.');
@@ -91,8 +126,7 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
         try
         {
             var client = ClientFor(place, id, password);
-            using var limit = new CancellationTokenSource(s_timeout, TimeProvider.System);
-            return await request(client, place, limit.Token);
+            return await RepeatWhileThrottled(cancel => request(client, place, cancel));
         }
         catch (AmazonServiceException e)
         {
@@ -119,7 +153,7 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
         }
     }
 
-    // The library keeps one pool of connections for all clients, so one that is replaced leaves nothing behind.
+    // All clients share one pool of connections, so one that is replaced leaves nothing behind.
     private AmazonS3Client ClientFor(StoreAddress place, string id, string password)
     {
         if (_last is { } last && (last.Place, last.Id, last.Password) == (place, id, password))
@@ -134,6 +168,7 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
             DefaultConfigurationMode = DefaultConfigurationMode.Standard,
             ForcePathStyle = true,
             AllowAutoRedirect = false,
+            HttpClientFactory = new SharedClient(_http.Value),
             MaxErrorRetry = 0,
             DisableLogging = true,
 
@@ -146,4 +181,13 @@ internal sealed class S3Store(SecretStore secrets) : IObjectStore
     }
 
     private sealed record Connection(StoreAddress Place, string Id, string Password, AmazonS3Client Client);
+
+    private sealed class SharedClient(HttpClient client) : HttpClientFactory
+    {
+        public override HttpClient CreateHttpClient(IClientConfig clientConfig) => client;
+
+        public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
+
+        public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
+    }
 }

@@ -21,7 +21,7 @@ internal static class StoreInspection
         }
 
         var probe = new StoreProbe(
-            new S3Store(settings.OpenSecrets()), url, $"ha-check.test-{settings.Name}",
+            new S3Store(settings.OpenSecrets(), settings.Proxy(isDaemon: false)), url, $"ha-check.test-{settings.Name}",
             RandomNumberGenerator.GetHexString(16));
         var origin = configuration.Properties.FindFirst(StoreWitness.Option)!.Value.Origin;
         var (at, diagnostics) = (new Position(origin.File ?? "", origin.Line, origin.Column), new DiagnosticList());

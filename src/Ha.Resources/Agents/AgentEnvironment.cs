@@ -2,13 +2,14 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
+using Ha.Resources.Proxy;
 
 namespace Ha.Resources.Agents;
 
 /// <summary>The variables that a site adds to the environment of OCF agents, init scripts and fence agents, such as a
 /// proxy. The file has the format of systemd's <c>EnvironmentFile</c>, like <c>/etc/default/pacemaker</c>.</summary>
-/// <remarks>Agents inherit nothing from the daemon. A proxy that was set for its alerts would otherwise also get the
-/// requests to a BMC.</remarks>
+/// <remarks>Agents inherit nothing from the daemon. A proxy in its unit would otherwise also get the requests to a
+/// BMC. The daemon's own requests use the file's proxy; see <see cref="SiteProxy"/>.</remarks>
 /// <param name="path">The file, which need not exist.</param>
 public sealed partial class AgentEnvironment(string path)
 {
@@ -71,29 +72,17 @@ public sealed partial class AgentEnvironment(string path)
 
             // A message never shows the line, which may have a password.
             var match = Assignment().Match(line);
-            var name = match.Groups[1].Value;
             if (!match.Success)
             {
                 diagnostics.Warning(
                     Code, new Position(file, index + 1, 1), "this line sets no variable, and is ignored", "write NAME=VALUE");
+                continue;
             }
-            else if (Reference().Matches(match.Groups[2].Value).Any(one => one.Groups[1].Value == name))
-            {
-                diagnostics.Warning(
-                    Code, new Position(file, index + 1, match.Groups[2].Index + 1),
-                    $"the value of {name} is ignored, because it refers to itself, and variables are not expanded",
-                    "write out the whole value");
-            }
-            else if (Unquoted(match.Groups[2].Value) is { } value)
+
+            var (name, given) = (match.Groups[1].Value, match.Groups[2]);
+            if (ValueOf(name, line, given, new Position(file, index + 1, given.Index + 1), diagnostics) is { } value)
             {
                 assignments.Add((name, value));
-            }
-            else
-            {
-                diagnostics.Warning(
-                    Code, new Position(file, index + 1, match.Groups[2].Index + 1),
-                    $"the value of {name} is ignored, because it has an unclosed quote or a control character, or ends with a backslash",
-                    "write the whole value on one line, in single quotes");
             }
         }
 
@@ -107,6 +96,49 @@ public sealed partial class AgentEnvironment(string path)
 
     /// <summary>Returns the line that <see cref="Parse"/> reads as this assignment.</summary>
     public static string LineOf(string name, string value) => $"{name}=\"{Special().Replace(value, @"\$0")}\"\n";
+
+    // Unlike systemd, this drops a comment after the value as a shell does, unless it could be part of a password.
+    private static string? ValueOf(string name, string line, Group given, Position at, DiagnosticList diagnostics)
+    {
+        var text = given.Value;
+        if (text is not ['"' or '\'', ..] && CommentStart().Match(line) is { Success: true } comment)
+        {
+            if (SecretChecks.IsSecret(name))
+            {
+                diagnostics.Warning(
+                    Code, at, $"the # and the text after it are part of the value of {name}",
+                    "write the value in single quotes, and any comment after them");
+            }
+            else
+            {
+                text = line[given.Index..Math.Max(given.Index, comment.Index + 1)];
+            }
+        }
+
+        if (Unquoted(text) is not { } value)
+        {
+            diagnostics.Warning(
+                Code, at, $"the value of {name} is ignored, because it has an unclosed quote or a control character, or ends with a backslash",
+                "write the whole value on one line, in single quotes");
+            return null;
+        }
+
+        if (Reference().Matches(value).Any(one => one.Groups[1].Value == name))
+        {
+            diagnostics.Warning(
+                Code, at, $"the value of {name} is ignored, because it refers to itself, and variables are not expanded",
+                "write out the whole value");
+            return null;
+        }
+
+        if (ProxyRules.IsProxyVariable(name) && value.Length > 0 && ProxyRules.Parse(value) is null)
+        {
+            diagnostics.Warning(
+                Code, at, $"the value of {name} is not the URL of a proxy, so ha connects directly", "write http://HOST:PORT");
+        }
+
+        return value;
+    }
 
     // Source: systemd.exec(5), EnvironmentFile=. Quotes count only at the start of a value, and nothing is expanded.
     private static string? Unquoted(string text)
@@ -135,6 +167,9 @@ public sealed partial class AgentEnvironment(string path)
 
     [GeneratedRegex(@"^\s*(?:export\s+)?([A-Za-z_][A-Za-z0-9_]*)\s*=\s*(.*\S)?\s*$", RegexOptions.NonBacktracking)]
     private static partial Regex Assignment();
+
+    [GeneratedRegex(@"[^\\\s]\s+#", RegexOptions.NonBacktracking)]
+    private static partial Regex CommentStart();
 
     [GeneratedRegex(@"\$\{?([A-Za-z0-9_]+)", RegexOptions.NonBacktracking)]
     private static partial Regex Reference();

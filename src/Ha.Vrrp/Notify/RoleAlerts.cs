@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using System.Threading.Channels;
 using Ha.Resources.Agents;
+using Ha.Resources.Proxy;
 using Ha.Vrrp.Config;
 
 namespace Ha.Vrrp.Notify;
@@ -24,7 +25,8 @@ internal sealed class RoleAlerts : IAsyncDisposable
     private readonly TimeSpan _timeout;
     private readonly CancellationTokenSource _end = new();
     private readonly List<(string Name, Channel<RoleChange> Waiting, Task Running)> _recipients = [];
-    private readonly HttpClient _web = new() { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly HttpClient _web = new SiteProxy(new(AgentEnvironment.DefaultPath)) { IsDaemon = true }
+        .NewClient(followsRedirects: true, Timeout.InfiniteTimeSpan);
 
     /// <summary>Starts a delivery task for each configured recipient.</summary>
     /// <param name="alerts">The recipients.</param>

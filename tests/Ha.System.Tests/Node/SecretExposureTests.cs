@@ -13,6 +13,7 @@ using Ha.Node.Hosts;
 using Ha.Node.Settings;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Dbus;
+using Ha.Resources.Proxy;
 
 namespace Ha.Tests.Node;
 
@@ -77,7 +78,7 @@ public sealed class SecretExposureTests : IDisposable
         File.SetUnixFileMode(program, (UnixFileMode)0x1FF);
         Alert[] alerts = [new() { Id = "a", Path = program }];
         using var receivers = new AlertReceivers(
-            new NodeSettings { StateDirectory = _directory }.OpenSecrets(), _ => { });
+            new NodeSettings { StateDirectory = _directory }.OpenSecrets(), _ => { }, SiteProxy.None);
         await AlertCommands.SendTest(receivers, alerts, Cib.Empty, "n1", CancellationToken.None);
         Assert.Equal(!Environment.IsPrivilegedProcess, File.Exists($"{_directory}/ran"));
         Assert.Equal(Environment.IsPrivilegedProcess ? 1 : 0,

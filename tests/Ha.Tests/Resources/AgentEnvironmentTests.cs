@@ -26,6 +26,23 @@ public sealed class AgentEnvironmentTests
     }
 
     [Theory]
+    [InlineData("https_proxy=http://p:3128  # checked", "http://p:3128", 0)]
+    [InlineData("a=b c\t#it's not $a \\", "b c", 0)]
+    [InlineData("a= # none", "", 0)]
+    [InlineData("a=#b", "#b", 0)]
+    [InlineData(@"a=b\ #c # d", "b #c", 0)]
+    [InlineData("a='b #c' # d", "b #c", 0)]
+    [InlineData("DB_PASSWORD=b #c", "b #c", 1)]
+    [InlineData("https_proxy=http://p:port", "http://p:port", 1)]
+    public void A_comment_is_dropped_and_a_doubtful_value_is_kept_with_a_warning(
+        string line, string value, int warnings)
+    {
+        var diagnostics = new DiagnosticList();
+        Assert.Equal(value, Assert.Single(AgentEnvironment.Parse("f", line, diagnostics)).Value);
+        Assert.Equal(warnings, diagnostics.Items.Count);
+    }
+
+    [Theory]
     [InlineData("hunter2", 1)]
     [InlineData("1a=hunter2", 1)]
     [InlineData("a=\"hunter2", 3)]

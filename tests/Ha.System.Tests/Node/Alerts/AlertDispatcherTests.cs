@@ -2,6 +2,7 @@ using Ha.Actors.Replication;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
+using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Node.Alerts;
@@ -12,7 +13,7 @@ public sealed class AlertDispatcherTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("alerts").FullName;
     private readonly List<string> _log = [];
-    private readonly AlertReceivers _receivers = new(new SecretStore("/nonexistent", null), _ => { });
+    private readonly AlertReceivers _receivers = new(new SecretStore("/nonexistent", null), _ => { }, SiteProxy.None);
     private readonly AlertDispatcher _desk;
     private Cib _cib = Cib.Empty;
     private long _index;

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
+using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Node.Alerts;
@@ -22,7 +23,7 @@ public sealed class AlertReceiverTests : IDisposable
         var store = new SecretStore(_folder, null);
         Assert.Equal("", store.Save("mail", "secret"));
         Assert.Equal("", store.Save("chat", "Bearer abc"));
-        _receivers = new AlertReceivers(store, _journal.Add);
+        _receivers = new AlertReceivers(store, _journal.Add, SiteProxy.None);
     }
 
     public void Dispose()

@@ -6,6 +6,7 @@ using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Node.Alerts;
+using Ha.Resources.Proxy;
 
 namespace Ha.Tests.Node.Alerts;
 
@@ -15,7 +16,7 @@ public sealed class PagerDeliveryTests : IDisposable
     private static readonly ConditionRecord s_outage =
         new("resource-down/web", "resource-down", "web", "", "critical", 1, "", "web is \"down\"", "ha why web");
 
-    private readonly WebhookReceiver _receiver = new();
+    private readonly WebhookReceiver _receiver = new(SiteProxy.None);
     private readonly string _address = $"127.0.0.1:{TestPorts.Next()}";
     private readonly string _directory = Directory.CreateTempSubdirectory("ha-pager-").FullName;
 

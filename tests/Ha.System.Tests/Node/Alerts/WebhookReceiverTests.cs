@@ -4,6 +4,7 @@ using System.Text;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
+using Ha.Resources.Proxy;
 
 namespace Ha.Tests.Node.Alerts;
 
@@ -18,7 +19,7 @@ public sealed class WebhookReceiverTests
         web.Start();
         using var end = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var taken = Take(web, end.Token);
-        using var receiver = new WebhookReceiver();
+        using var receiver = new WebhookReceiver(SiteProxy.None);
         var alert = new Alert { Id = "chat", Path = Alert.Webhook };
         var happened = new AlertEvent("node", "n1", ValueMap<string>.Of([new("desc", "member")]));
         for (var number = 1; number <= Events; number++)
