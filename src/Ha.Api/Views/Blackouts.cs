@@ -21,6 +21,7 @@ internal static class Blackouts
 
                 // The cluster has outlived that node.
                 case EventCodes.NodeLost or EventCodes.NodeFenced or EventCodes.NodeConfirmedOff:
+                case EventCodes.NodeRebooted:
                     signs.Remove(one.Event.Node);
                     break;
 

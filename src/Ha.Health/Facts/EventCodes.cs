@@ -14,7 +14,7 @@ internal static class EventCodes
     /// <summary>The last sign of a node that was lost afterwards.</summary>
     public const string NodeSilent = "node-silent";
 
-    /// <summary>The last sign that a node gave before its host failed, if no other node was left to see that.</summary>
+    /// <summary>The last sign that a node gave before its host failed. It records that after its boot.</summary>
     public const string NodeLastSeen = "node-last-seen";
 
     /// <summary>A node without quorum has lost another one, which may well be a member.</summary>

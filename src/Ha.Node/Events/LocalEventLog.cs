@@ -5,6 +5,7 @@ using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Node.Alerts;
+using Ha.Resources.Agents;
 
 namespace Ha.Node.Events;
 
@@ -34,6 +35,9 @@ internal sealed class LocalEventLog : IDisposable
     private long _lastId;
     private bool _isSaveDue;
 
+    // It starts with the first epoch, so that the last sign of an earlier boot is kept until it can be committed.
+    private readonly SignOfLife _signOfLife;
+
     // True if the previous daemon reported lost quorum. The replica of this daemon will not report its return.
     private bool _hasInheritedOutage;
 
@@ -49,6 +53,7 @@ internal sealed class LocalEventLog : IDisposable
             Path.Combine(directory, "local-events.json"), LocalJson.Default.ListPendingRecord, warn,
             "queue of this node's pending alerts and 'ha events' entries");
         _pending = _file.Load();
+        _signOfLife = new(directory, HostBoot.CurrentName, time, warn);
         _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
             .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)
             is OutageEvents.QuorumLost;
@@ -115,8 +120,7 @@ internal sealed class LocalEventLog : IDisposable
         new OutageEvent("member", node, "", $"{node} stopped responding", null) { Code = EventCodes.NodeSilent },
         _view(), since);
 
-    /// <summary>Records when this node last ran before its host failed together with the others.</summary>
-    public void AddLastSign(string node, DateTimeOffset at) => Add(
+    private void AddLastSign(string node, DateTimeOffset at) => Add(
         new OutageEvent("member", node, "", $"{node} gave its last sign of life before its host failed", null)
         {
             Code = EventCodes.NodeLastSeen,
@@ -176,6 +180,11 @@ internal sealed class LocalEventLog : IDisposable
                 Add(open with { IsOver = true });
             }
 
+            if (view.IsActive)
+            {
+                _ = _signOfLife.Start(at => AddLastSign(view.Self, at));
+            }
+
             Facts = Facts.After(view);
             StartLoops(view);
         }
@@ -185,6 +194,7 @@ internal sealed class LocalEventLog : IDisposable
     public void Dispose()
     {
         _end.Cancel();
+        _signOfLife.Dispose();
         if (_lastId > 0 || _isSaveDue)
         {
             _file.Save(Snapshot);

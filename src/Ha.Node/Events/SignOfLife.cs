@@ -20,10 +20,12 @@ internal sealed class SignOfLife(string directory, string boot, TimeProvider tim
     private readonly StateFile<List<string>> _file = new(
         Path.Combine(directory, Name), LocalJson.Default.ListString, warn, "time at which this host last ran");
 
-    /// <summary>Begins to give signs. Does not block.</summary>
+    private Task? _started;
+
+    /// <summary>Begins to give signs, unless it has. Does not block.</summary>
     /// <param name="reportLoss">Gets the last sign of an earlier boot that ended while its daemon ran.</param>
     /// <returns>A task that ends after the first sign.</returns>
-    public Task Start(Action<DateTimeOffset> reportLoss) => Task.Run(() =>
+    public Task Start(Action<DateTimeOffset> reportLoss) => _started ??= Task.Run(() =>
     {
         // A host that has lost its time with its power has no use for the old one.
         if (_file.Load() is [var earlier] && earlier != boot
@@ -36,12 +38,15 @@ internal sealed class SignOfLife(string directory, string boot, TimeProvider tim
         _ = KeepGiving();
     });
 
-    /// <summary>Ends the signs, and removes the file.</summary>
+    /// <summary>Ends the signs, and removes the file unless it is still that of an earlier daemon.</summary>
     public void Dispose()
     {
         _end.Cancel();
         _file.Close();
-        Try(() => File.Delete(_path));
+        if (_started is not null)
+        {
+            Try(() => File.Delete(_path));
+        }
     }
 
     // One call at a time, so that a disk that hangs takes one thread.
