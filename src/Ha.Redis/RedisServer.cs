@@ -106,6 +106,7 @@ internal sealed class RedisServer : DatabaseServer
         var (loadsAof, isOutdated) = RedisFileRules.AtStart(
             Marker is null || Facts.AcceptedLoss?.Node == Facts.Cluster.Self ? RedisFile.Unknown : Files.Latest,
             Config.IsAppendOnly, Files.HasAof(Config), Files.HasSnapshot(Config));
+        Account.Impersonate(() => loadsAof ? AppendFileTail.CutZeros(Settings.Data, Config) : []).ForEach(Log);
         var (hasShrunk, wrongFile) = Marker is { Run: RedisMarker.Clean or Started }
             && Facts.AcceptedLoss?.Node != Facts.Cluster.Self ? Files.CompareWithFinalFile(Config) : (false, "");
         if (wrongFile.Length > 0)

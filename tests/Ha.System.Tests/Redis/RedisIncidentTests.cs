@@ -162,6 +162,19 @@ public sealed class RedisIncidentTests
         await farm.Answers("n1", "1", "get late");
     }
 
+    [Theory, Requires(Need.Redis), InlineData(""), InlineData(@"*3\r\n$3\r\nSET\r\n$4\r\nlate\r\n$9\r\n2")]
+    public async Task A_server_starts_although_its_append_only_file_ends_in_zeros(string halfWritten)
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Until("the record", () => Task.FromResult(File.Exists($"{farm.DataOf("n1")}/ha-latest")));
+        await farm.Ask("n1", "set late 1");
+        await farm.Done("n2", "stop");
+        await farm.Kill("n1");
+        await farm.Shell("n1", $"{{ printf '{halfWritten}'; head -c 44 /dev/zero; }} >> $(ls appendonlydir/*.incr.aof | tail -1)");
+        await farm.Done("n1", "start");
+        await farm.Answers("n1", "1", "get late");
+    }
+
     [Fact, Requires(Need.Redis)]
     public async Task A_changed_password_and_saved_replica_users_are_reported()
     {
