@@ -61,9 +61,17 @@ public sealed record ClusterView(
     /// replicas; 0 if there is none.</summary>
     public int LossyEra { get; init; }
 
-    /// <summary>True if this part of the cluster was down, and has continued with its own log after an administrator
-    /// confirmed that the rest is off. The rest may have committed later records.</summary>
+    /// <summary>True if this part of the cluster was down, and has continued with its own log while the rest is off.
+    /// The rest may have committed later records; see <see cref="BranchRules"/>.</summary>
     public bool MayBeOutdated { get; init; }
+
+    /// <summary>The branch of this node's data, if the cluster's log does not know it.</summary>
+    public long? UnlistedBranch { get; init; }
+
+    /// <summary>True if this node's data was promoted in a log that has since been discarded, and the database
+    /// continues without it. An outdated record has not decided that yet, so all nodes' data is compared.</summary>
+    public bool IsOnOtherBranch =>
+        UnlistedBranch is not null && Record is not null && !IsLastPrimary && (IsPrimaryUp || !MayBeOutdated);
 
     /// <summary>True if a lost node is not fenced, and so may have committed later records by itself.</summary>
     public bool IsUnfenced { get; init; }

@@ -316,6 +316,11 @@ internal sealed partial class DatabaseInstance
             DatabaseAction.Rewind => await Adapter.Rewind(cancel),
             _ => await Clone(decision, cancel),
         };
+        if (decision.Action != DatabaseAction.Restart && result.Error.Length == 0)
+        {
+            _branch.Clear();
+        }
+
         cancel.ThrowIfCancellationRequested();
         _state = DatabaseMachine.Finish(before, decision, result, Now);
         if (result.Error.Length > 0 && result.Error != before.LastError)

@@ -65,7 +65,7 @@ internal sealed partial class DatabaseInstance
         var seen = cluster.Record;
         (var record, error) = await Adapter.PreparePromotion(
             DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
-        error = record is null ? error : await RecordRisks(seen, own, answer, cancel);
+        error = record is null ? error : await RecordRisks(cluster, own, answer, cancel);
         if (record is null || error.Length > 0)
         {
             return error;
@@ -113,10 +113,12 @@ internal sealed partial class DatabaseInstance
     }
 
     private async Task<string> RecordRisks(
-        SyncRecord? seen, DataReport own, PromotionAnswer.Yes answer, CancellationToken cancel)
+        ClusterView cluster, DataReport own, PromotionAnswer.Yes answer, CancellationToken cancel)
     {
         var error = await MarkUnchecked(own, answer.Unchecked, cancel);
-        return error.Length > 0 || seen is null || !DatabaseMachine.IsLossy(Adapter.Policy, own, answer) ? error
+        error = error.Length > 0 ? error : await _branch.BeforePromotion(cluster, cancel);
+        var isLossy = DatabaseMachine.IsLossy(Adapter.Policy, own, answer);
+        return error.Length > 0 || !isLossy || cluster.Record is not { } seen ? error
             : await _facts.UpdateOption(
                 DatabaseNames.LossyEra, _ => FormattableString.Invariant($"{seen.Reached.Timeline}"), cancel);
     }

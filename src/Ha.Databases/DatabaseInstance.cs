@@ -25,6 +25,7 @@ internal sealed partial class DatabaseInstance : IDisposable
     private readonly InstanceFacts _facts;
     private readonly PromotionPoll _poll;
     private readonly KeptDataManager _kept;
+    private readonly BranchFile _branch;
     private readonly FailoverTimings _timings;
     private readonly ServerLock _serverLock = new();
     private readonly ServerInspection _checks;
@@ -69,7 +70,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         _origin = _server.Time.GetTimestamp();
         (_checks, _switchover) = (new ServerInspection(adapter, IsExpected), new SwitchoverSteps(adapter));
         _kept = new KeptDataManager(adapter, () => Now, text => Announce(text, _serverLock.Stopping));
-        _poll = new PromotionPoll(adapter, View);
+        (_branch, _poll) = (new BranchFile(adapter), new PromotionPoll(adapter, View));
         _timings = new FailoverTimings(_facts, _server.Time, _server.Log, adapter.CountCommits);
         _ = Task.Run(() => _serverLock.RunLoop(
             _facts.Cluster, _server.Time, Reconcile, () => IsUrgent ? s_urgentInterval : s_interval, IsExpected,
@@ -113,6 +114,7 @@ internal sealed partial class DatabaseInstance : IDisposable
             }
         }
 
+        _branch.Load();
         Enter(ServerRole.Standby);
         _awaitsMonitor = true;
         var (_, decision) = await Decide(cancel, ignoresPause: true);
@@ -327,7 +329,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         return true;
     }
 
-    private ClusterView View() => _facts.View(_final);
+    private ClusterView View() => _facts.View(_final) with { UnlistedBranch = _branch.Unlisted };
 
     private void Enter(ServerRole role, bool isPromoted = false)
     {
@@ -348,6 +350,7 @@ internal sealed partial class DatabaseInstance : IDisposable
             return;
         }
 
+        _branch.Load();
         var (found, failure) = await Adapter.Probe(cancel);
         if (found is { } role)
         {

@@ -94,7 +94,9 @@ public static class DatabaseMachine
     /// <summary>Adds to a node's report what only the cluster knows: whether the last primary still has the position
     /// at which it stopped, and whether a replica may have another history than the primary.</summary>
     public static DataReport Qualify(DataReport own, ClusterView cluster) =>
-        cluster.MayHaveForked(own.Position) ? own with { Trust = DataTrust.Partial }
+        cluster is { IsOnOtherBranch: true, UnlistedBranch: { } branch }
+            ? own with { Trust = DataTrust.Partial, OwnLog = own.HasOwnLog ? own.OwnLog : BranchRules.TextOf(branch) }
+        : cluster.MayHaveForked(own.Position) ? own with { Trust = DataTrust.Partial }
         : !cluster.IsLastPrimary || own is not { Trust: DataTrust.Complete, IsAtRest: true, SystemId: not 0 } ? own
         : cluster.Final is not { } final ? own with { Trust = DataTrust.Restarted }
         : own.Position < final ? own with { Trust = DataTrust.Partial } : own;
@@ -248,6 +250,13 @@ public static class DatabaseMachine
             return Hold(
                 server.IsUnmarked ? $"the data directory on {cluster.Self} was not set up by the cluster, and may hold a restored backup or a different database"
                     : "the data belongs to a different database than the one that the cluster manages",
+                cluster);
+        }
+
+        if (cluster.IsOnOtherBranch)
+        {
+            return Hold(
+                $"the data on {cluster.Self} may contain committed transactions that {record.Primary} lacks, because each of the two nodes ran as the primary while the other was down",
                 cluster);
         }
 

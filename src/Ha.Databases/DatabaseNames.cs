@@ -29,6 +29,10 @@ public static class DatabaseNames
     /// <see cref="ClusterView.MayBeOutdated"/>.</summary>
     public const string Outdated = "outdated";
 
+    /// <summary>Cluster option: the IDs of the branches that promotions have begun, separated by spaces; see
+    /// <see cref="BranchRules"/>.</summary>
+    public const string Branches = "branches";
+
     /// <summary>Cluster option: the databases that a MariaDB or MySQL primary has.</summary>
     public const string Databases = "databases";
 
@@ -126,7 +130,7 @@ public static class DatabaseNames
     /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>. An option that
     /// release 1.0 lacks has the prefix by which that release knows it as internal.</summary>
     public static string Of(string agentType, string word, string resource) =>
-        $"{(word is Absent or Tables or Parameters or Connected ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
+        $"{(word is Absent or Tables or Parameters or Connected or Branches ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
 
     /// <summary>True for an option that only mirrors a server's state, so that its changes are no events.</summary>
     public static bool IsObservation(string option) =>

@@ -146,7 +146,7 @@ public static class PromotionChecks
         return absent.Count > 0
             ? new PromotionAnswer.No(
                 $"{Names(absent)} may have accepted writes while {cluster.Self} was down",
-                $"Bring {Names(absent)} back online, so that the nodes' data can be compared. {OrAccept(cluster)}")
+                $"{HowToGetPosition(cluster, absent)}. {OrAccept(cluster)}")
             : Best(peers) is { } best && best.Position > view.Own.Position
             ? new PromotionAnswer.No(
                 $"{best.Node} has newer data than {cluster.Self}",
@@ -313,8 +313,9 @@ public static class PromotionChecks
                 $"{HowToRecoverPrimary(view, record)}. {orAccept}");
     }
 
-    // The last primary's node can be online with an empty data directory, and then publishes no position.
-    private static string HowToRecoverPrimary(PromotionView view, SyncRecord record) =>
+    /// <summary>Returns the advice for getting the last primary back. Its node can be online with an empty data
+    /// directory, and then publishes no position.</summary>
+    public static string HowToRecoverPrimary(PromotionView view, SyncRecord record) =>
         view.Cluster.Members.Contains(record.Primary)
             ? $"Make sure that the database server on {record.Primary}, the last primary, runs and still has its data"
             : $"Bring node {record.Primary}, the last primary, back online";
@@ -428,7 +429,7 @@ public static class PromotionChecks
         }
 
         return $"The cluster needs the replication position of {online}. "
-            + "A node reports it only if its database server runs and has its data, so undrain it or end its maintenance mode"
+            + "A node reports it only if its database server runs and has its data, so correct what keeps that server from starting, undrain the node or end its maintenance mode"
             + (offline.Length == 0 ? "" : $". Alternatively, start ha on {offline}");
     }
 }

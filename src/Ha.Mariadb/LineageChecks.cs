@@ -57,7 +57,7 @@ public static class LineageChecks
             : cluster.Accepted is not null ? allowed with { IsLossAccepted = true, Unchecked = [node] }
             : new PromotionAnswer.No(
                 $"{node} has transactions that {cluster.Self} lacks (GTIDs {lacking.Text}), so promoting {cluster.Self} would lose them",
-                $"They came from {record.Primary}, the last primary. Bring {record.Primary} back online so that it can be promoted instead. "
+                $"They came from {record.Primary}. {PromotionChecks.HowToRecoverPrimary(view, record)}, so that it can be promoted instead. "
                 + $"To allow a promotion without those transactions and accept the possible data loss, run '{cluster.AcceptLossCommand}'");
     }
 }

@@ -19,7 +19,7 @@ internal static class DatabaseRecords
         DatabaseNames.Stopped, DatabaseNames.Unchecked, DatabaseNames.Origin, DatabaseNames.LossyEra,
         DatabaseNames.Outdated, DatabaseNames.Databases, "events", DatabaseNames.Settings, DatabaseNames.Slots,
         DatabaseNames.Site, DatabaseNames.Leader, DatabaseNames.Absent, DatabaseNames.Tables, DatabaseNames.Parameters,
-        DatabaseNames.Connected,
+        DatabaseNames.Connected, DatabaseNames.Branches,
     ];
 
     /// <summary>Returns the changes that must precede the configuration.</summary>

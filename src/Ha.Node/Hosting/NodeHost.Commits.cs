@@ -21,7 +21,7 @@ internal sealed partial class NodeHost
             batch => prefetch.OnCommitted(batch.Changes),
             batch => attributes.OnCommitted(batch.Before, _settings.Name, batch.Changes)
                 .FindAll(set => _routes?.Pending.Contains(set) is not true).ForEach(Restore),
-            _ => _confirmations.MarkOutdatedRecords(),
+            _confirmations.MarkOutdatedRecords,
             _ => _confirmations.LogConfirmations(),
             _history.OnCommitted,
             batch => _alerts.OnCommitted(batch.Before, batch.View, batch.Changes, batch.Now, batch.ClockOffset),

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Ha.Actors.Replication;
-using Ha.Databases;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
@@ -25,6 +23,9 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
     // The peers whose power status this daemon has asked for since its last epoch.
     private ValueList<string> _askedAbout;
     private bool _wasActive;
+
+    // The batch with the start of the latest epoch, until that epoch is active.
+    private CommitBatch? _epochStart;
 
     private ReplicaView View => gateway.View;
 
@@ -107,8 +108,9 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
 
     // The confirmed node may have continued alone while this one was down. These changes precede every promotion in
     // the log, because a promotion needs the results of probes first.
-    public void MarkOutdatedRecords()
+    public void MarkOutdatedRecords(CommitBatch batch)
     {
+        _epochStart = batch.Changes.Any(one => one.Change is CibChange.StartEpoch) ? batch : _epochStart;
         if (View.Epoch is not EpochState.Active active)
         {
             _askedAbout = [.. _askedAbout.Union(View.PeersToAskAbout)];
@@ -118,12 +120,11 @@ internal sealed class OffConfirmations(INodeGateway gateway, Action<ReplicaMessa
         // A peer that is off may have been started alone by an administrator before.
         var isOutdated = _mayHaveOutdatedLog || _askedAbout.Any(peer => !active.Members.Contains(peer))
             || (!_wasActive && View.AssumedOff is not null);
-        (_mayHaveOutdatedLog, _askedAbout, _wasActive) = (false, [], true);
-        foreach (var database in isOutdated ? DatabaseView.All(View.Cib).Where(one => one.Record is not null) : [])
+        var before = isOutdated && _epochStart is { } start
+            ? OutdatedRecordRules.BeforeEpoch(start.Before, [.. start.Changes.Select(one => one.Change)]) : null;
+        (_mayHaveOutdatedLog, _askedAbout, _wasActive, _epochStart) = (false, [], true, null);
+        foreach (var change in isOutdated ? OutdatedRecordRules.Marks(before, View.Cib, active.Members) : [])
         {
-            var change = new CibChange.SetProperty(
-                DatabaseNames.Of(database.Type, DatabaseNames.Outdated, database.Id),
-                database.Record!.Serial.ToString(CultureInfo.InvariantCulture), "");
             _ = gateway.Propose(change, View.Self, s_markDeadline, CancellationToken.None);
         }
     }

@@ -87,6 +87,24 @@ public sealed class PromotionAdviceTests
     }
 
     [Theory]
+    [InlineData("n2", "Bring node n1 back online. ")]
+    [InlineData("n1 n2", "The cluster needs the replication position of n1. ")]
+    public void The_advice_for_an_outdated_record_does_not_call_a_member_offline(string members, string advice)
+    {
+        Assert.True(SyncRecord.TryParse("7 9 n1 1 1:0/100 n2", out var record));
+        var cluster = new ClusterView("db", "n2", record, ["n1", "n2"], [.. members.Split(' ')])
+        {
+            MayBeOutdated = true,
+        };
+        var own = new DataReport("n2", 9, new WalPosition(1, 0x100), IsAtRest: true);
+
+        var answer = PromotionChecks.Decide(
+            new PromotionView(cluster, own, new DatabasePolicy { MayWriteAlone = true }));
+
+        Assert.StartsWith(advice, Assert.IsType<PromotionAnswer.No>(answer).Advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("n1 n3", "The data there may be incomplete")]
     [InlineData("n1", "The cluster needs the replication position of n3. ")]
     public void The_advice_does_not_ask_for_the_position_of_a_node_that_has_reported(string reported, string advice)

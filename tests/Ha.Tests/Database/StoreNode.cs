@@ -35,6 +35,9 @@ internal sealed class StoreNode(string name)
 
     public StoreData? Snapshot { get; set; }
 
+    /// <summary>The branch that the data directory names; see <see cref="BranchRules"/>.</summary>
+    public long? Branch { get; set; }
+
     public Dictionary<string, StoreData> Kept { get; } = [];
 
     public Divergence? Divergence { get; set; }

@@ -202,7 +202,8 @@ internal sealed partial class StoreWorld
     {
         var missing = _acknowledged.Except(node.Data.Log).ToList();
         var isExcused = allowed.IsLossAccepted || missing.TrueForAll(id => _nodes
-            .Where(one => one.Data.Log.Contains(id)).All(one => allowed.Unchecked.Contains(one.Name)));
+            .Where(one => one.Data.Log.Contains(id))
+            .All(one => allowed.Unchecked.Contains(one.Name) || (_isPair && _hasAcceptedLoss)));
         Require(isExcused, $"S1: {node.Name} was promoted without acknowledged writes ({allowed.Reason})");
         Require(
             allowed.IsLossAccepted || node.Data.Log.Length > 0 || _record!.Serial > 1 || _precious.Count == 0,

@@ -107,6 +107,8 @@ internal sealed partial class StoreWorld
             Final = final?.Serial == _record?.Serial ? final?.Position : null,
             UncheckedAfter = UncheckedNodes.PositionOf(_unchecked, self.Name),
             Request = self.Request,
+            MayBeOutdated = _outdated is not null && _outdated == _record?.Serial,
+            UnlistedBranch = IgnoresBranches ? null : BranchRules.Unlisted(_branches, self.Branch),
         };
     }
 
@@ -186,7 +188,7 @@ internal sealed partial class StoreWorld
             case DatabaseAction.Rewind:
                 var same = node.Data.Log.AsSpan().CommonPrefixLength(Primary!.Data.Log);
                 node.Data = node.Data with { Log = node.Data.Log[..same], Era = 0 };
-                (node.Divergence, node.IsRunning) = (null, false);
+                (node.Divergence, node.IsRunning, node.Branch) = (null, false, null);
                 break;
             case DatabaseAction.Clone:
                 Clone(node, decision);
@@ -196,6 +198,9 @@ internal sealed partial class StoreWorld
                 return;
             case DatabaseAction.Kill:
                 Crash(node);
+                return;
+            case DatabaseAction.Lead when _isPair:
+                UpdatePair(node);
                 return;
             case DatabaseAction.Lead:
                 UpdateStandbys(node);
@@ -231,7 +236,7 @@ internal sealed partial class StoreWorld
 
         node.Kept[KeptData.NameOf(DateTimeOffset.UnixEpoch + _now, decision.PinsOldData)] = node.Data;
         (node.Data, node.Divergence, node.IsRunning, node.Source, node.Request) = (Primary!.Data, null, false, null, "");
-        _unchecked = UncheckedNodes.Without(_unchecked, node.Name);
+        (_unchecked, node.Branch) = (UncheckedNodes.Without(_unchecked, node.Name), null);
         Clones++;
     }
 
@@ -257,7 +262,7 @@ internal sealed partial class StoreWorld
         primary.Data =
             primary.Data with { Log = [.. primary.Data.Log, .. Enumerable.Range(0, count).Select(_ => ++_ids)] };
         var log = primary.Data.Log;
-        var acknowledged = _isSkippingSilently && primary.SkipsReplicas ? log.Length : 0;
+        var acknowledged = (_isSkippingSilently && primary.SkipsReplicas) || _record!.Needed == 0 ? log.Length : 0;
         foreach (var node in _nodes.Where(IsReplicating))
         {
             var length = Math.Max(
@@ -344,7 +349,9 @@ internal sealed partial class StoreWorld
     private void Promote(StoreNode node, DataReport own, PromotionAnswer.Yes allowed)
     {
         _unchecked = UncheckedNodes.With(
-            UncheckedNodes.Without(_unchecked, node.Name), allowed.Unchecked, own.Position);
+            UncheckedNodes.Without(_unchecked, node.Name), allowed.Unchecked,
+            DatabaseMachine.Qualify(own, ViewOf(node)).HasOwnLog ? UncheckedNodes.Incomparable : own.Position);
+        BeforePromotion(node, allowed);
         var previous = DatabaseMachine.BaseRecord(_record, own, allowed);
         var identity = own.SystemId != 0 ? own.SystemId : (ulong)++_ids;
         var next = new SyncRecord(
@@ -359,7 +366,7 @@ internal sealed partial class StoreWorld
         CheckPromotion(node, allowed);
         (_refusal, _promotedAfter, _unreplicated, node.Source, Promotions) = ("", _ids, 0, null, Promotions + 1);
         Array.ForEach(_nodes, one => (one.Copies, one.Refusals, one.Divergence) = (0, 0, null));
-        if (!_hasDefects && _now.TotalSeconds < FaultSeconds && _random.Next(12) == 0)
+        if (!_hasDefects && !_isPair && _now.TotalSeconds < FaultSeconds && _random.Next(12) == 0)
         {
             // The host fails between the commit and the first write.
             PowerOff(node);

@@ -23,6 +23,42 @@ public sealed class StoreWorldTests
     public void With_a_defective_node_ten_thousand_seeds_end_with_a_primary_that_accepts_writes() =>
         CheckDefects(10_000);
 
+    [Fact, Trait("Tier", "gate")]
+    public void In_the_first_seeds_of_a_pair_the_last_primary_serves_after_its_reboot_and_no_write_is_destroyed() =>
+        CheckPairs(600);
+
+    [Fact, Trait("Tier", "full/sim")]
+    public void In_ten_thousand_seeds_of_a_pair_the_last_primary_serves_after_its_reboot_and_no_write_is_destroyed() =>
+        CheckPairs(10_000);
+
+    [Fact, Trait("Tier", "gate")]
+    public void Without_branches_a_pair_destroys_acknowledged_writes() => Assert.Contains(
+        PairSeeds(600),
+        seed => new StoreWorld(seed) { IgnoresBranches = true }.RunAsPair().StartsWith("S3", StringComparison.Ordinal));
+
+    // Of every twelve seeds, the first three have two nodes.
+    private static IEnumerable<int> PairSeeds(int count) =>
+        Enumerable.Range(0, count).Select(number => (number / 3 * 12) + (number % 3));
+
+    private static void CheckPairs(int seeds)
+    {
+        var resumptions = 0;
+        foreach (var seed in PairSeeds(seeds))
+        {
+            var world = new StoreWorld(seed);
+            if (world.RunAsPair() is [_, ..] problem)
+            {
+                var trace = new List<string>();
+                new StoreWorld(seed, trace).RunAsPair();
+                Assert.Fail($"seed {seed}: {problem}\n{string.Join('\n', trace.DistinctBy(line => line.Split(' ', 2)[1]).TakeLast(60))}");
+            }
+
+            resumptions += world.Resumptions;
+        }
+
+        Assert.InRange(resumptions, seeds, int.MaxValue);
+    }
+
     private static void CheckDefects(int seeds)
     {
         var (handovers, restored, fallBacks) = (0, 0, 0);
