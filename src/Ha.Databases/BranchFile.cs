@@ -11,9 +11,9 @@ internal sealed class BranchFile(IDatabaseAdapter adapter)
     // Empty for no branch. Monitors read it without the server lock.
     private volatile string _text = "";
 
-    /// <summary>See <see cref="ClusterView.UnlistedBranch"/>.</summary>
-    public long? Unlisted => long.TryParse(_text, CultureInfo.InvariantCulture, out var id)
-        ? BranchRules.Unlisted(_server.Facts.Option(DatabaseNames.Branches), id) : null;
+    /// <summary>See <see cref="ClusterView.HasUnlistedBranch"/>.</summary>
+    public bool IsUnlisted => long.TryParse(_text, CultureInfo.InvariantCulture, out var id)
+        && !BranchRules.IsListed(_server.Facts.Option(DatabaseNames.Branches), id);
 
     private string FilePath => Path.Combine(adapter.DataDirectories[0], "ha-branch");
 
@@ -34,7 +34,7 @@ internal sealed class BranchFile(IDatabaseAdapter adapter)
         if (!BranchRules.Begins(cluster))
         {
             // This data becomes the database, whatever its past.
-            if (cluster.UnlistedBranch is not null)
+            if (cluster.HasUnlistedBranch)
             {
                 Clear();
             }

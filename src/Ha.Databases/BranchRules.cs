@@ -34,9 +34,8 @@ public static class BranchRules
     public static string With(string list, long branch) =>
         string.Join(' ', Entries(list).Append(TextOf(branch)).TakeLast(MaxListed));
 
-    /// <summary>Returns a branch that the option does not list, and otherwise null.</summary>
-    public static long? Unlisted(string list, long? branch) =>
-        branch is { } id && !Entries(list).Contains(TextOf(id)) ? id : null;
+    /// <summary>True if the value of that option has a branch.</summary>
+    public static bool IsListed(string list, long branch) => Entries(list).Contains(TextOf(branch));
 
     /// <summary>Formats the ID of a branch.</summary>
     public static string TextOf(long branch) => branch.ToString(CultureInfo.InvariantCulture);

@@ -65,13 +65,13 @@ public sealed record ClusterView(
     /// The rest may have committed later records; see <see cref="BranchRules"/>.</summary>
     public bool MayBeOutdated { get; init; }
 
-    /// <summary>The branch of this node's data, if the cluster's log does not know it.</summary>
-    public long? UnlistedBranch { get; init; }
+    /// <summary>True if this node's data belongs to a branch that the cluster's log does not know.</summary>
+    public bool HasUnlistedBranch { get; init; }
 
     /// <summary>True if this node's data was promoted in a log that has since been discarded, and the database
     /// continues without it. An outdated record has not decided that yet, so all nodes' data is compared.</summary>
     public bool IsOnOtherBranch =>
-        UnlistedBranch is not null && Record is not null && !IsLastPrimary && (IsPrimaryUp || !MayBeOutdated);
+        HasUnlistedBranch && Record is not null && !IsLastPrimary && (IsPrimaryUp || !MayBeOutdated);
 
     /// <summary>True if a lost node is not fenced, and so may have committed later records by itself.</summary>
     public bool IsUnfenced { get; init; }
@@ -140,6 +140,13 @@ public static class UncheckedNodes
     /// <summary>The entry's position if the promoted data had a log of its own, so that positions say nothing about
     /// what the node has in common with it.</summary>
     public static readonly WalPosition Incomparable = new(0, ulong.MaxValue);
+
+    /// <summary>Returns the position for the entries that a promotion of this node adds. A timeline that an outdated
+    /// record does not know comes from a promotion in a discarded log, and may have forked anywhere.</summary>
+    public static WalPosition PositionFor(DataReport own, ClusterView cluster) =>
+        own.HasOwnLog || cluster.HasUnlistedBranch || cluster.MayHaveForked(own.Position)
+        || (cluster.MayBeOutdated && own.Position.Timeline > cluster.Record?.Reached.Timeline)
+            ? Incomparable : own.Position;
 
     /// <summary>Returns the position in a node's entry, or null if the node is not listed.</summary>
     public static WalPosition? PositionOf(string list, string node) => Entries(list)

@@ -295,7 +295,7 @@ internal sealed partial class DatabaseInstance
 
     private async Task<string> MarkUnchecked(DataReport own, IEnumerable<string> nodes, CancellationToken cancel)
     {
-        var position = own.HasOwnLog ? UncheckedNodes.Incomparable : own.Position;
+        var position = UncheckedNodes.PositionFor(own, View());
         var error = own.HasOwnLog ? await _facts.UpdateOption(DatabaseNames.Origin, _ => own.OwnLog, cancel) : "";
         return error.Length > 0 ? error : await _facts.UpdateOption(
             DatabaseNames.Unchecked,

@@ -64,7 +64,7 @@ internal sealed partial class DatabaseInstance
         var cluster = View();
         var seen = cluster.Record;
         (var record, error) = await Adapter.PreparePromotion(
-            DatabaseMachine.BaseRecord(seen, own, answer), own, limit, cancel);
+            DatabaseMachine.BaseRecord(cluster, own, answer), own, limit, cancel);
         error = record is null ? error : await RecordRisks(cluster, own, answer, cancel);
         if (record is null || error.Length > 0)
         {

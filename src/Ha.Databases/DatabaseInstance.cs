@@ -329,7 +329,7 @@ internal sealed partial class DatabaseInstance : IDisposable
         return true;
     }
 
-    private ClusterView View() => _facts.View(_final) with { UnlistedBranch = _branch.Unlisted };
+    private ClusterView View() => _facts.View(_final) with { HasUnlistedBranch = _branch.IsUnlisted };
 
     private void Enter(ServerRole role, bool isPromoted = false)
     {

@@ -94,9 +94,7 @@ public static class DatabaseMachine
     /// <summary>Adds to a node's report what only the cluster knows: whether the last primary still has the position
     /// at which it stopped, and whether a replica may have another history than the primary.</summary>
     public static DataReport Qualify(DataReport own, ClusterView cluster) =>
-        cluster is { IsOnOtherBranch: true, UnlistedBranch: { } branch }
-            ? own with { Trust = DataTrust.Partial, OwnLog = own.HasOwnLog ? own.OwnLog : BranchRules.TextOf(branch) }
-        : cluster.MayHaveForked(own.Position) ? own with { Trust = DataTrust.Partial }
+        cluster.IsOnOtherBranch || cluster.MayHaveForked(own.Position) ? own with { Trust = DataTrust.Partial }
         : !cluster.IsLastPrimary || own is not { Trust: DataTrust.Complete, IsAtRest: true, SystemId: not 0 } ? own
         : cluster.Final is not { } final ? own with { Trust = DataTrust.Restarted }
         : own.Position < final ? own with { Trust = DataTrust.Partial } : own;
@@ -114,9 +112,11 @@ public static class DatabaseMachine
             };
 
     /// <summary>Returns the record from which the adapter derives the record of a promotion. After an accepted loss,
-    /// the former standbys no longer hold the acknowledged transactions.</summary>
-    public static SyncRecord? BaseRecord(SyncRecord? record, DataReport own, PromotionAnswer.Yes allowed) =>
-        record is null || !allowed.IsLossAccepted ? record : record with { SystemId = own.SystemId, SyncStandbys = [] };
+    /// the former standbys no longer hold the acknowledged transactions, and those of an outdated record may
+    /// not.</summary>
+    public static SyncRecord? BaseRecord(ClusterView cluster, DataReport own, PromotionAnswer.Yes allowed) =>
+        cluster.Record is { } record && (allowed.IsLossAccepted || cluster.MayBeOutdated)
+            ? record with { SystemId = own.SystemId, SyncStandbys = [] } : cluster.Record;
 
     /// <summary>Returns the record that takes back a promotion whose server has accepted no write. Returns null if
     /// there is no other primary to return to, or if the promotion has also settled doubts about the data.</summary>

@@ -106,7 +106,11 @@ public static class PromotionChecks
             .ToList();
         var answer = WhyOutdated(view, record, peers) ?? WhyPrimaryMayHaveGoneOn(view, record)
             ?? (cluster.IsLastPrimary ? DecideLastPrimary(view, record, peers) : DecideStandby(view, record, peers));
-        return answer is PromotionAnswer.No && cluster.Accepted is not null ? DecideAccepted(view, peers) : answer;
+        answer = answer is PromotionAnswer.No && cluster.Accepted is not null ? DecideAccepted(view, peers) : answer;
+
+        // The discarded log has taken with it the list of the nodes that this branch left out.
+        return answer is PromotionAnswer.Yes yes && cluster.HasUnlistedBranch
+            ? yes with { Unchecked = Others(cluster).ToValueList() } : answer;
     }
 
     /// <summary>Returns evidence that the last primary's data is older than what it had as the primary, or empty if

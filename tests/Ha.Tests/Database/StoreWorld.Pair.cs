@@ -65,7 +65,6 @@ internal sealed partial class StoreWorld
     {
         var (up, down) = (Array.FindAll(_nodes, node => node.IsMember), Array.FindAll(_nodes, node => !node.IsMember));
         var (node, dice) = (Pick(), _random.Next(8));
-        _mustServeBy = null;
         if (up.Length == 0)
         {
             Boot(dice == 0 ? down : [node]);
@@ -84,11 +83,14 @@ internal sealed partial class StoreWorld
     private void ShutDown(StoreNode[] nodes, bool isClean)
     {
         _trace?.Add($"{Stamp} DOWN {string.Join(' ', nodes.Select(node => node.Name))}, clean: {isClean}");
-        var serving = Primary;
+        (var serving, _mustServeBy) = (Primary, null);
         var isPeerDown = nodes.Length == 2 ? isClean : !Array.TrueForAll(_nodes, node => node.IsMember);
         Array.ForEach(isClean ? nodes : [], Stop);
         foreach (var node in nodes)
         {
+            // Redis takes a replica that was stopped for incomplete, because the primary may have gone on without it.
+            node.Data = _policy.IsVolatile && node.Name != _record!.Primary
+                ? node.Data with { IsComplete = false } : node.Data;
             PowerOff(node);
             _logs[node.Name] = new HostLog(
                 _record, _accepted, _stopped, _unchecked, _outdated, _branches, _now, isPeerDown, node == serving);
@@ -102,6 +104,7 @@ internal sealed partial class StoreWorld
         _trace?.AddRange(nodes.Select(node => $"{Stamp} BOOT {node.Name}"));
         if (!isCold)
         {
+            _mustServeBy = null;
             return;
         }
 
@@ -151,7 +154,7 @@ internal sealed partial class StoreWorld
             node.Branch = ++_ids;
             _branches = BranchRules.With(_branches, _ids);
         }
-        else if (cluster.UnlistedBranch is not null)
+        else if (cluster.HasUnlistedBranch)
         {
             node.Branch = null;
         }

@@ -108,7 +108,7 @@ internal sealed partial class StoreWorld
             UncheckedAfter = UncheckedNodes.PositionOf(_unchecked, self.Name),
             Request = self.Request,
             MayBeOutdated = _outdated is not null && _outdated == _record?.Serial,
-            UnlistedBranch = IgnoresBranches ? null : BranchRules.Unlisted(_branches, self.Branch),
+            HasUnlistedBranch = !IgnoresBranches && self.Branch is { } id && !BranchRules.IsListed(_branches, id),
         };
     }
 
@@ -348,11 +348,10 @@ internal sealed partial class StoreWorld
 
     private void Promote(StoreNode node, DataReport own, PromotionAnswer.Yes allowed)
     {
-        _unchecked = UncheckedNodes.With(
-            UncheckedNodes.Without(_unchecked, node.Name), allowed.Unchecked,
-            DatabaseMachine.Qualify(own, ViewOf(node)).HasOwnLog ? UncheckedNodes.Incomparable : own.Position);
+        var position = UncheckedNodes.PositionFor(own, ViewOf(node));
+        _unchecked = UncheckedNodes.With(UncheckedNodes.Without(_unchecked, node.Name), allowed.Unchecked, position);
         BeforePromotion(node, allowed);
-        var previous = DatabaseMachine.BaseRecord(_record, own, allowed);
+        var previous = DatabaseMachine.BaseRecord(ViewOf(node), own, allowed);
         var identity = own.SystemId != 0 ? own.SystemId : (ulong)++_ids;
         var next = new SyncRecord(
             (previous?.Serial ?? 0) + 1, identity, node.Name, previous?.SyncStandbys ?? [], 1,
