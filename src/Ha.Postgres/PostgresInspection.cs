@@ -35,6 +35,24 @@ internal static class PostgresInspection
     private const string IsReadOnlySql = "select coalesce((select lower(setting) in ('on', 'true', 'yes', '1') from pg_file_settings "
         + "where name = 'default_transaction_read_only' order by seqno desc limit 1), false)";
 
+    // A read-only default is plainly intended for a role that owns nothing, such as one for reports, and for a database
+    // from which a role is exempt. Grants cannot be seen from another database. Standbys have the same catalog.
+    private const string ReadOnlyDefaultsSql = """
+        with s as (select setrole, setdatabase, c ~* '=(on|t|y|1)' as is_on
+          from pg_db_role_setting, unnest(setconfig) c where c ~* '^default_transaction_read_only=')
+        select string_agg(coalesce(
+          nullif(concat_ws(' in ', 'the role ' || r.rolname, 'the database ' || d.datname), ''), 'all roles'),
+          ', ' order by r.rolname, d.datname)
+        from s left join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase
+        where is_on and not pg_is_in_recovery() and d.datistemplate is not true and case when setrole = 0
+          then not exists (select from s o where not o.is_on and (o.setrole <> 0 or o.setdatabase <> 0)
+            and (s.setdatabase = 0 or o.setdatabase in (0, s.setdatabase)))
+          else not r.rolsuper and exists (select from pg_roles w where pg_has_role(setrole, w.oid, 'usage')
+            and (w.rolname = 'pg_write_all_data' or exists (select from pg_shdepend
+              where refclassid = 'pg_authid'::regclass and refobjid = w.oid and deptype = 'o'
+                and (setdatabase in (0, dbid) or (classid = 'pg_database'::regclass and objid = setdatabase))))) end
+        """;
+
     // PostgreSQL also sets pending_restart where the command line overrides the configuration file, as it does with
     // Debian's cluster_name. A restart would not change such a setting. StandbyLimits are still reported.
     private const string PendingSql = "select string_agg(name, ', ' order by name) from pg_settings where pending_restart "
@@ -103,6 +121,8 @@ internal static class PostgresInspection
             Problems =
             [
                 await If(IsReadOnlySql, "default_transaction_read_only is on, so this server rejects writes when it is the primary. Turn it off"),
+                await Text(ReadOnlyDefaultsSql) is [_, ..] readOnly
+                    ? SafeText.Of($"default_transaction_read_only is on for {readOnly}, so the server rejects those writes. Reset it with ALTER DATABASE or ALTER ROLE") : "",
                 await If("select not exists (select from pg_database where datname = 'postgres')", "the database postgres does not exist, which pg_rewind needs. Create it again, with the grants for replication_user"),
                 await If("select current_setting('fsync') = 'off'", "fsync is off, so a power failure can lose acknowledged transactions and corrupt the data. Turn it on"),
                 await Text(UnarchivedSql) is [_, ..] file

@@ -120,4 +120,26 @@ public sealed class RunningServerTests
         await farm.Until("the note", () => Task.FromResult(farm.Cluster.Attribute("n1", "postgresql-note-db")?.Contains(
             "synchronous_commit is overridden for the PostgreSQL role careless (synchronous_commit=off)", StringComparison.Ordinal) == true));
     }
+
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_read_only_default_is_reported_unless_it_is_plainly_intended()
+    {
+        using var farm = await ServerFarm.Make(["n1", "n2"]);
+        await farm.Done("n1", "start");
+        await farm.Done("n2", "start");
+        await farm.Done("n1", "promote");
+        const string set = "set default_transaction_read_only";
+        string[] statements =
+        [
+            "create role app", "create role reports", "create role loader", "create database shop owner app",
+            "create database archive", $"alter role reports {set} = on", $"alter role loader in database archive {set} = off",
+            $"alter database archive {set} = on", $"alter role app {set} = 'True'", $"alter database shop {set} = on",
+        ];
+        foreach (var statement in statements)
+        {
+            await farm.Ask("n1", statement);
+        }
+
+        await farm.Reports("n1", "default_transaction_read_only is on for the role app, the database shop, so");
+    }
 }
