@@ -67,7 +67,7 @@ public sealed class PagerTests
         scene.Cluster.Leave("n1", keepsResources: true, TimeSpan.FromSeconds(3));
         scene.Stays(() => scene.Where("web") == "n1", seconds: 120);
         Assert.DoesNotMatch(
-            "CRITICAL|will move|chosen for promotion", string.Join('\n', scene.Cluster.Pager!.Alerts.Select(one => one.Text)));
+            "CRITICAL|will move|be promoted|being promoted", string.Join('\n', scene.Cluster.Pager!.Alerts.Select(one => one.Text)));
     }
 
     [Theory]

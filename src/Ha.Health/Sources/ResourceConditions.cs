@@ -103,7 +103,8 @@ internal static class ResourceConditions
             var outage = !isDown ? null
                 : awaited is not null || MayRunOutOfReach(input, resource) ? "may be down" : "is down";
             var state = string.Join(" and ", new[] { outage, change }.OfType<string>());
-            var reason = awaited ?? (planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource));
+            var reason = awaited ?? PendingPromotion(planned)
+                ?? (planned.Text.Length > 0 ? planned.Text : UnplannedReason(input, resource));
             var failedOn = isDown ? failures.Value[id].Distinct().ToValueList() : [];
             state += failedOn.Count > 1 ? $" after failures on {CauseText.Join(failedOn)}" : "";
             var failure = failedOn.IsEmpty ? null
@@ -141,6 +142,18 @@ internal static class ResourceConditions
             ? $"its state on {CauseText.Join(resource.UnprobedOn)} is not known yet (waiting for a probe there)" : null;
     }
 
+    // The scheduler's cause only says why that instance was chosen.
+    private static string? PendingPromotion(ResourcePlan resource) => resource switch
+    {
+        { Code: not Cause.PromotionScore } => null,
+        { InFlight: { Task: OperationName.Promote } own } => $"it is being promoted on {own.Node}",
+        _ when resource.Steps.FirstOrDefault(step => step.Task == OperationName.Promote) is { Node: var node } =>
+            resource.InFlight is { } first
+                ? $"it will be promoted on {node} when the {first.Task} operation on {first.Node} has ended"
+                : $"it is about to be promoted on {node}",
+        _ => null,
+    };
+
     private static string WithFailure(
         HealthInput input, ResourcePlan planned, string reason, RecentFailure? failure, ValueList<string> failedOn)
     {
@@ -154,7 +167,8 @@ internal static class ResourceConditions
             return reason + earlier;
         }
 
-        var isRecovering = planned.Code is Cause.None or Cause.Running or Cause.WaitsFor || planned.InFlight != null;
+        var isRecovering = planned.Code is Cause.None or Cause.Running or Cause.WaitsFor or Cause.PromotionScore
+            || planned.InFlight != null;
         return failure is not null && isRecovering ? $"on {failure.Node}, {failure.Reason}. Now {reason}" : reason;
     }
 
