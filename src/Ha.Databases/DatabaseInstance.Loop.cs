@@ -421,10 +421,12 @@ internal sealed partial class DatabaseInstance
         var restart = server.Phase != ServerPhase.Up ? "" : server.RestartReason.Length > 0 ? server.RestartReason
             : _server.Process.IsOutdated ? "the database server's package was upgraded after the server started" : "";
         var note = NoteOf(decision, warning);
+        var restartHelps = decision.Problem.Length + warning.Length == 0 && server.IsRestartEnough(decision.Notes);
         _warning = note.Length == 0 ? null : new Warning(note, _warning?.Since ?? Now);
         await Task.WhenAll(
             _facts.PublishNote(note, cancel), PublishService(decision, restart, cancel),
             _facts.PublishFinding(decision.Finding, cancel),
+            _facts.Publish(DatabaseNames.RestartHelps, restartHelps ? "1" : null, cancel),
             _facts.Publish(
                 DatabaseNames.RejectedBy, server.RejectedBy.IsEmpty ? null : string.Join(' ', server.RejectedBy),
                 cancel),

@@ -164,6 +164,7 @@ internal sealed partial class DatabaseInstance : IDisposable
             Adapter.Hold(cancel), _facts.PublishNote(warning, cancel), PublishService(s_idle, "", cancel),
             _facts.PublishFinding(null, cancel), _facts.Publish(DatabaseNames.Unready, null, cancel),
             _facts.Publish(DatabaseNames.Change, null, cancel),
+            _facts.Publish(DatabaseNames.RestartHelps, null, cancel),
             warning.Length == 0 ? Task.CompletedTask : Announce(warning, cancel),
             _final is { } final && final.Serial == _facts.Record?.Serial && _facts.Cluster.IsActive
                 ? _facts.UpdateOption(DatabaseNames.Stopped, _ => final.Text, cancel) : Task.CompletedTask));

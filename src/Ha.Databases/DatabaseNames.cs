@@ -89,6 +89,9 @@ public static class DatabaseNames
     /// <summary>Node attribute: why the server needs a restart.</summary>
     public const string RestartPending = "restart";
 
+    /// <summary>Node attribute: set while all warnings of the server can end only with its restart.</summary>
+    public const string RestartHelps = "fixable";
+
     /// <summary>Node attribute: the directories with replaced data, separated by a comma and a space.</summary>
     public const string Kept = "kept";
 

@@ -50,8 +50,9 @@ internal sealed class ServerInspection(IDatabaseAdapter adapter, Func<Exception,
         // A primary that is not ready could not switch over, which is what ends the outage.
         var problem = $"the server does not listen on the virtual IP {addresses}, so clients cannot connect there. Make the database server listen on all addresses, and restart it";
         var isReplica = _facts.Record is { } record && record.Primary != _facts.Cluster.Self;
-        return observed.WithWarnings(problem) with
+        return observed with
         {
+            Drifts = observed.Drifts.Add(new SettingDrift("", problem, CanRestore: false) { NeedsRestart = true }),
             WhyUnready = isReplica ? problem : observed.WhyUnready,
             WhyUnreachable = isOutage ? problem : "",
         };

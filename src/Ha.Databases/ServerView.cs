@@ -35,7 +35,12 @@ public sealed record Divergence(string Reason)
 /// <param name="Name">Identifies the setting to the adapter.</param>
 /// <param name="Problem">What is wrong and, unless the agent can restore it, what to do.</param>
 /// <param name="CanRestore">True if the adapter can set it back.</param>
-public sealed record SettingDrift(string Name, string Problem, bool CanRestore);
+public sealed record SettingDrift(string Name, string Problem, bool CanRestore)
+{
+    /// <summary>True if the server reads the setting only when it starts, so that the problem outlasts its
+    /// correction.</summary>
+    public bool NeedsRestart { get; init; }
+}
 
 /// <summary>What an adapter observes about the local server and its data.</summary>
 public sealed record ServerView(ServerPhase Phase)
@@ -150,6 +155,10 @@ public sealed record ServerView(ServerPhase Phase)
 
     /// <summary>How long the replica is configured to wait before it applies a transaction.</summary>
     public TimeSpan ApplyDelay { get; init; }
+
+    /// <summary>True if there are warnings, and all of them are about settings that need a restart.</summary>
+    public bool IsRestartEnough(IReadOnlyCollection<string> warnings) => warnings.Count > 0
+        && !warnings.Except(Drifts.Where(drift => drift.NeedsRestart).Select(drift => drift.Problem)).Any();
 
     /// <summary>Adds problems that only the administrator can correct. Empty texts are ignored.</summary>
     public ServerView WithWarnings(params IEnumerable<string> texts) => this with

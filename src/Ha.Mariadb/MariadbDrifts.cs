@@ -88,8 +88,9 @@ internal sealed class MariadbDrifts(MariadbServer server)
         }
 
         string[] problems = role == ServerRole.Primary ? ProblemsOfPrimary(status) : ProblemsOfReplica(status);
-        drifts.AddRange(problems.Append(CheckOptions()).Where(problem => problem.Length > 0)
-            .Select(problem => new SettingDrift("", problem, CanRestore: false)));
+        drifts.AddRange(problems.Select(problem => new SettingDrift("", problem, CanRestore: false))
+            .Append(new SettingDrift("", CheckOptions(), CanRestore: false) { NeedsRestart = true })
+            .Where(drift => drift.Problem.Length > 0));
         return drifts;
     }
 

@@ -148,6 +148,24 @@ public sealed class ProcedureTests
         Assert.Contains($"{replica} reports \"the disk is full\"", refusal, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_warning_that_needs_a_restart_holds_up_a_rolling_restart_only_after_that_restart()
+    {
+        using var world = new ProcedureScene("");
+        void Report(string? note) => Array.ForEach(
+            ["fixable", "note", "unready"],
+            word => world.Scene.Commit(new CibChange.SetAttribute("n2", $"mariadb-{word}-db", note, false, "")));
+        world.Scene.Commit(new CibChange.RequestMove("dbs", "n1", "", world.Scene.Now));
+        Report("it does not listen");
+        world.Scene.Stays(() => true, seconds: 5);
+        Assert.NotNull(world.Send("n3", "start", Restart, timeout: 300).Procedure);
+        world.Scene.Until(() => world.Served.Count == 1);
+        world.Scene.Stays(() => world.Served.Count == 1, seconds: 20);
+        Assert.Contains("n2 reports \"it does not listen\"", DatabaseRestart.Kind.Describe(world.Find(Restart)!), StringComparison.Ordinal);
+        Report(null);
+        world.Scene.Until(() => world.Find(Restart)?.State == "done");
+    }
+
     [Theory, InlineData("promote_0", 3), InlineData("monitor_1000", 2)]
     public void Only_failed_promotions_do_not_count_toward_a_migration_threshold_of_a_database(string key, int running)
     {

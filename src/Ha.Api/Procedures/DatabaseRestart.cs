@@ -43,9 +43,9 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
             wanted.With(Servers, servers).With(Queue, servers).With(Primary, primary) with { Phase = Prepare },
             $"This restarts {database.Id} on one replica at a time ({string.Join(", ", replicas)}), then switches over to a replica and restarts the old primary {primary}.")
         {
-            Warning = replicas is not [var only] ? ""
-                : $"{only} is the only replica. By default, commits block while the database restarts on {only}, and again while it restarts on {primary}. "
-                + "They continue only if you have set the resource parameter when_alone = go-on.",
+            Warning = replicas is not [var only] || !database.WaitsFor(only) ? ""
+                : $"{only} is the only replica, so writes block while the database restarts on {only}, and again while it restarts on {primary}. "
+                + "To let them continue, set the resource parameter when_alone = go-on.",
         };
     }
 
@@ -78,7 +78,8 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
         }
 
         // A text that changes is not stored again, because that would restart the timeout.
-        return isShown || WarningOf(database, procedure.Words(Servers)) is not { } warning ? null
+        return isShown
+            || WarningOf(database, procedure.Words(Servers), Unrestarted(procedure)) is not { } warning ? null
             : new ProcedureStep(procedure.With(Waiting, warning)) { AfterSeconds = WarningSeconds };
     }
 
@@ -115,7 +116,7 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
             return Stop(procedure, ExitCode.NotAchieved, $"its primary moved from {expected} to {successor} during the restart on {node}");
         }
 
-        if (!IsReady(database, procedure.Words(Servers)))
+        if (!IsReady(database, procedure.Words(Servers), Unrestarted(procedure)))
         {
             return null;
         }
@@ -157,7 +158,7 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
     // Resources that follow the primary, such as its virtual IP, move with it.
     private static ProcedureStep? SwitchOver(HealthInput input, Procedure procedure, DatabaseView database)
     {
-        if (!IsReady(database, procedure.Words(Servers))
+        if (!IsReady(database, procedure.Words(Servers), Unrestarted(procedure))
             || input.Cib.Status.Moves.Any(one => one.ResourceId == database.CloneId))
         {
             return null;
@@ -200,12 +201,13 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
             return paused;
         }
 
-        if (replicas.TrueForAll(node => Replicates(database, node)) && WarningOf(database, replicas) is { } warning)
+        if (replicas.TrueForAll(node => Replicates(database, node))
+            && WarningOf(database, replicas, replicas) is { } warning)
         {
             return $"A rolling restart requires replicas without warnings, but {warning}. {details}";
         }
 
-        if (replicas.Count == 0 || !IsReady(database, running))
+        if (replicas.Count == 0 || !IsReady(database, running, running))
         {
             return $"A rolling restart requires a primary and at least one replica, and all replicas must be replicating. {details}";
         }
@@ -216,20 +218,34 @@ internal sealed class DatabaseRestart() : DatabaseProcedure("db-restart", Databa
             return $"{database.Id} has failed on {failed}, and restarting another replica could block commits. Repair the failed server first. {details}";
         }
 
-        return replicas.Exists(node => database.WhyNotPromotable(node) is null) ? null
+        return replicas.Exists(node => MayBecomePrimary(database, node)) ? null
             : $"A rolling restart needs a switchover, but {string.Join(", and ", replicas.Select(database.WhyNotPromotable))}. Nothing was restarted. {details}";
     }
 
+    // A replica that is not ready before its restart may be ready after it. The switchover checks that again.
+    private static bool MayBecomePrimary(DatabaseView database, string node) =>
+        database.WhyNotPromotable(node) is null
+        || (database.ScoreOn(node) > 0 && database.Published(database.Primary!, DatabaseNames.Unready) is null
+            && (database.Published(node, DatabaseNames.RestartHelps) is not null
+                || (database.RejectsPrimary(node) && database.Published(node, DatabaseNames.Unready) is null
+                    && database.Published(node, DatabaseNames.RestartPending) is not null)));
+
+    private static string[] Unrestarted(Procedure procedure) =>
+        procedure.Words(Queue)[(procedure.Phase == Restart ? 1 : 0)..];
+
     // Every server counts, because restarting one replica while another is away could block commits.
-    private static bool IsReady(DatabaseView database, IReadOnlyList<string> servers) =>
-        database.Primary is { } primary && WarningOf(database, servers) is null
+    private static bool IsReady(DatabaseView database, IReadOnlyList<string> servers, IReadOnlyList<string> queued) =>
+        database.Primary is { } primary && WarningOf(database, servers, queued) is null
         && servers.Except([primary]).All(node => Replicates(database, node)
             && database.Published(node, DatabaseNames.Request) is null && WhyPaused(database, node) is null);
 
-    // A pending restart may be what ends a replica's warning.
-    private static string? WarningOf(DatabaseView database, IReadOnlyList<string> servers) => (
+    // A restart that is still to come may be what ends a replica's warning. The agent notices a corrected file only
+    // after a while, or after a reload, so a warning that needs a restart is ignored even if none is pending.
+    private static string? WarningOf(
+        DatabaseView database, IReadOnlyList<string> servers, IReadOnlyList<string> queued) => (
         from note in AgentNotes.Of(database.Cib)
         where note.ResourceId == database.Id && note.Node != database.Primary && servers.Contains(note.Node)
         where database.Published(note.Node, DatabaseNames.RestartPending) is null
+        where database.Published(note.Node, DatabaseNames.RestartHelps) is null || !queued.Contains(note.Node)
         select $"{note.Node} reports \"{note.Text}\"").FirstOrDefault();
 }

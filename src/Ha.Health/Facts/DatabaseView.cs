@@ -81,10 +81,18 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         FailCounts.Of(Cib).Any(one =>
             one.Node == node && one.Resource == Id && one.Operation.StartsWith(operation, StringComparison.Ordinal));
 
+    /// <summary>Returns a node's promotion score; 0 if it has none.</summary>
+    public int ScoreOn(string node) =>
+        int.TryParse(Attribute(node, $"master-{Id}"), CultureInfo.InvariantCulture, out var score) ? score : 0;
+
+    /// <summary>True if the primary cannot open a replication connection to the node.</summary>
+    public bool RejectsPrimary(string node) =>
+        Primary is { } primary && Published(primary, DatabaseNames.RejectedBy)?.Split(' ').Contains(node) == true;
+
     /// <summary>Returns why the primary cannot be moved to a node now, or null if it can.</summary>
     public string? WhyNotPromotable(string node)
     {
-        var score = int.TryParse(Attribute(node, $"master-{Id}"), CultureInfo.InvariantCulture, out var own) ? own : 0;
+        var score = ScoreOn(node);
         return Primary is null || Primary == node ? null
             : RejectsPrimary(node)
                 ? $"{node} rejects replication connections from {Primary}, so writes could be blocked after a switchover"
@@ -170,9 +178,6 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
             Upstream = IsStandbySite && !IsReplaced ? Parameter("upstream") : null,
         };
     }
-
-    private bool RejectsPrimary(string node) =>
-        Primary is { } primary && Published(primary, DatabaseNames.RejectedBy)?.Split(' ').Contains(node) == true;
 
     // The agent's score can outlast a mark for a moment.
     private string ExcludingMarks(string node) =>

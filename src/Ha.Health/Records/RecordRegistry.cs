@@ -28,7 +28,7 @@ internal static class RecordRegistry
         "position", "question", "note", "takeover", DatabaseNames.Primary, DatabaseNames.Lag, DatabaseNames.RejectedBy,
         DatabaseNames.RestartPending, DatabaseNames.Kept, DatabaseNames.Request, DatabaseNames.PurgeRequest,
         DatabaseNames.Unready, DatabaseNames.Progress, DatabaseNames.Upstream, DatabaseNames.LagBytes,
-        DatabaseNames.Change,
+        DatabaseNames.Change, DatabaseNames.RestartHelps,
     ];
 
     private static readonly string[] s_mariadbAttributes =

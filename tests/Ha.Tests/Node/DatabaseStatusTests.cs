@@ -105,6 +105,48 @@ public sealed class DatabaseStatusTests
     }
 
     [Fact]
+    public void An_outage_during_a_failover_names_the_operation_that_the_promotion_waits_for()
+    {
+        string[] commands =
+        [
+            "attribute n3 master-db 1000", "settle", "answer monitor db on n3 timeout", "monitor db on n3",
+            "attribute n3 master-db -1", "begin",
+        ];
+        Array.ForEach(commands, command => _world.Do(command, ""));
+        var view = new ReplicaView("n1", _world.Cib, new EpochState.Active(1, ["n1", "n2", "n3"], "n1"), 9, ["n1", "n2", "n3"]);
+        var text = StatusText.Of(StatusView.Of(view, PolicyEngine.Plan(_world.Cib, _world.Now), _world.Now, null));
+        Assert.True(
+            System.Text.RegularExpressions.Regex.IsMatch(text, @"db is down: .*promoted on n1 when the demote operation on n3"), text);
+    }
+
+    [Theory]
+    [InlineData("wait", "", "writes block")]
+    [InlineData("go-on", "", "")]
+    [InlineData("go-on", "unready", "Nothing was restarted")]
+    [InlineData("go-on", "note", "requires replicas without warnings")]
+    [InlineData("go-on", "note unready fixable", "")]
+    public void A_rolling_restart_of_a_pair_mentions_only_what_applies(string whenAlone, string words, string expected)
+    {
+        var world = new PolicyWorld(0);
+        Assert.Equal("ok", world.Do("cluster", $"{Database}resources.db.params.when_alone = {whenAlone}"));
+        string[] commands =
+        [
+            "join n1 n2", "transient n1 master-db 1000", "transient n2 master-db 300", "settle",
+            "transient n1 mariadb-primary-db 0/0 ready", "transient n2 mariadb-lag-db 0",
+            .. words.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(word => $"transient n2 mariadb-{word}-db 1"),
+        ];
+        Array.ForEach(commands, command => world.Do(command, ""));
+        var cib = CibChanges.Apply(world.Cib, new CibChange.SetProperty("mariadb-record-db", "5 7 n1 1 2:0/0 n2", "")).Cib;
+        var view = new ReplicaView("n1", cib, new EpochState.Active(1, ["n1", "n2"], "n1"), 9, ["n1", "n2"]);
+        var input = new Ha.Health.HealthInput(view, PolicyEngine.Plan(cib, world.Now), world.Now, LocalFacts.None);
+
+        var decision = Ha.Api.Procedures.DatabaseRestart.Kind.Start(input, new("db-restart", "db", "", ""));
+
+        var text = decision.Procedure is null ? decision.Text : decision.Warning;
+        Assert.True(expected.Length == 0 ? text.Length == 0 : text.Contains(expected, StringComparison.Ordinal), text);
+    }
+
+    [Fact]
     public void The_last_replica_is_not_patched_if_writes_wait_for_it()
     {
         Assert.Empty(DatabaseView.BlockedWithout(With(), "n2"));
