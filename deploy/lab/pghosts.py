@@ -15,13 +15,13 @@ HERE = Path(__file__).resolve().parent
 STORE = Path(os.environ.get("HA_LAB_ROOT", "/tmp"), "ha-debian")
 HOSTS = ("d1", "d2", "d3")
 CLIENT, ADDRESS = "10.88.0.1", "10.88.0.100"
-DATA, CONFIG = "/var/lib/postgresql/15/main", "/etc/postgresql/15/main"
+DATA = "/var/lib/postgresql/15/main"
 # The value of the field "state" in pg_control on a primary, and the field's offset.
 IN_PRODUCTION, STATE_OFFSET = 6, 16
 LIMIT_S = 180
 
 CREATE_ROLES = """set -e
-pg_ctlcluster 15 main start
+pg_ctlcluster "$(ls /etc/postgresql)" main start
 cd /; runuser -u postgres -- psql -q -v ON_ERROR_STOP=1 <<'END'
 create role replicator login replication password 'for-the-lab';
 create role app login password 'for-the-lab';
@@ -29,10 +29,10 @@ grant create on schema public to app;
 grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
   pg_read_binary_file(text, bigint, bigint, boolean) to replicator;
 END
-pg_ctlcluster 15 main stop
+pg_ctlcluster "$(ls /etc/postgresql)" main stop
 """
-LISTEN = f"""echo "listen_addresses = '*'" >> {CONFIG}/postgresql.conf
-printf 'host %s all 10.88.0.0/24 scram-sha-256\\n' all replication >> {CONFIG}/pg_hba.conf
+LISTEN = """echo "listen_addresses = '*'" >> /etc/postgresql/*/main/postgresql.conf
+printf 'host %s all 10.88.0.0/24 scram-sha-256\\n' all replication >> /etc/postgresql/*/main/pg_hba.conf
 """
 
 

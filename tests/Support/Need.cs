@@ -56,6 +56,9 @@ internal enum Need
     LibvirtHosts,
     ProductionHosts,
 
+    /// <summary>Debian 13 hosts with the databases and fence_ipmilan, and simulated BMCs.</summary>
+    RandomHosts,
+
     /// <summary>The root folder of Debian 13 hosts with Pacemaker, pcs, crmsh and PAF.</summary>
     SwitchingHosts,
 

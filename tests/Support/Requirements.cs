@@ -85,6 +85,8 @@ internal static class Requirements
         Need.SwitchingHosts => DebianRoot("trixie-*_pcs_crmsh_*", "deploy/lab/manual switching-root"),
         Need.Switching12Hosts => DebianRoot("bookworm-*_pcs_crmsh_*", "deploy/lab/manual switching-12-root"),
         Need.ProductionHosts => DebianRoot("trixie-postgresql_*_openssh-server", "deploy/lab/manual production-root"),
+        Need.RandomHosts => Package("openipmi", "/usr/bin/ipmi_sim")
+            ?? DebianRoot("trixie-postgresql_*_ipmitool", "deploy/lab/random-faults root --debian 13"),
         Need.KernelHosts => Unless(File.Exists("/dev/net/tun"), "needs /dev/net/tun")
             ?? Package("qemu-system-x86 qemu-utils openssh-client", "/usr/bin/qemu-system-x86_64", "/usr/bin/qemu-img", "/usr/bin/ssh")
             ?? DebianRoot("bookworm-linux-image-amd64_*_pacemaker_*", "deploy/lab/kernels root"),

@@ -27,7 +27,7 @@ DEBIAN_PACKAGES = {
     "scenarios": f"{LAB} {DATABASES} curl prometheus",
     "soak": f"{LAB} curl",
     "matrix": LAB,
-    "random": f"{LAB} debootstrap curl e2fsprogs",
+    "random": f"{LAB} debootstrap curl e2fsprogs openipmi",
     "pacemaker": f"{LAB} {PACEMAKER} debootstrap",
     "pacemaker2": f"{LAB} debootstrap",
     "fencing": f"{LAB} openipmi ipmitool fence-agents snmpd snmp sbd debootstrap curl e2fsprogs",
@@ -47,7 +47,7 @@ DEBIAN_PACKAGES = {
 # The commands that make the root file systems of each area's Debian hosts.
 DEBIAN_12, DEBIAN_13 = (f"env HA_DEBIAN_RELEASE={name} deploy/lab/debian root" for name in ("bookworm", "trixie"))
 ROOTS = {
-    "random": ("deploy/lab/random-faults root",),
+    "random": ("deploy/lab/random-faults root", "deploy/lab/random-faults root --debian 13"),
     "enterprise": ("deploy/lab/enterprise root",),
     "pacemaker": ("deploy/lab/manual switching-root",),
     "pacemaker2": ("deploy/lab/manual switching-12-root",),

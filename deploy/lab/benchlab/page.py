@@ -136,8 +136,8 @@ def _random(results: Results) -> str:
             figures = [*_pair(ours, peer, "outage_s"), f"{_total(ours, 'wrong')} / {_total(peer, 'wrong')}"]
         else:
             figures = [describe(ours, "outage_s"), "", "", _total(ours, "wrong")]
-        rows.append([LAYOUTS[layout].description, *figures])
-    return _table(["Layout"], ["HaCluster", "Pacemaker", "Ratio", "Wrong rounds"], rows)
+        rows.append([LAYOUTS[layout].description, str(LAYOUTS[layout].debian), *figures])
+    return _table(["Layout", "Debian"], ["HaCluster", "Pacemaker", "Ratio", "Wrong rounds"], rows)
 
 
 def _table(labels: list[str], figures: list[str], rows: Iterable[list[str]]) -> str:

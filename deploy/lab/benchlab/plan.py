@@ -11,7 +11,13 @@ ROUTER_EVENTS = ("host", "daemon", "planned")
 RANDOM_SEED = 1
 # The layouts of deploy/lab/random-faults. Some have a counterpart that gets the same rounds under Pacemaker.
 UNDER_PACEMAKER = {"pair": "pacemaker", "unfenced": "pcmk-unfenced", "trio": "pcmk-trio"}
-RANDOM_LAYOUTS = (*UNDER_PACEMAKER, "pg", "pg-witness", "mariadb", "maria-witness", "redis", "redis-witness")
+RANDOM_LAYOUTS = (
+    *UNDER_PACEMAKER,
+    "ipmi",
+    *("pg", "pg-pair", "pg-witness"),
+    *("mariadb", "maria-pair", "maria-witness"),
+    *("redis", "redis-pair", "redis-witness"),
+)
 
 
 @dataclass(frozen=True)

@@ -1,20 +1,23 @@
 """The checkers. Each is a pure function of a round's history, and returns what was wrong, or an empty string.
 
-None requires the cluster to be fast. Where a duration matters, they use the measured one, which includes the delays of
-an overloaded machine."""
+For the duration of a fault, they use the measured one, which includes the delays of an overloaded machine."""
 
+import math
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from itertools import combinations, pairwise, product
 
-from randomlab.history import Fencing, Harm, History, Sighting
+from randomlab.bounds import bound_s
+from randomlab.history import POWER_FAULTS, PRIMARY, SERVICE, Fencing, Harm, History, Injection, Sighting
 
 # The longest time between two sightings of one copy. Within it, a service cannot move away and back.
 CONTINUOUS_S = 1
 UNTRUE_S = 20
 # After a split, the nodes reconnect, probe the service and stop it.
 MERGE_S = 30
-POWER_FAULTS = ("cut", "dead", "blackout", "reboot")
+# A host that has served for this long is known to do so by both hosts of a pair.
+SERVED_S = 2
+SPLITS = (Harm.NETWORK, Harm.LINK)
 
 
 def double(history: History) -> str:
@@ -36,7 +39,7 @@ def double(history: History) -> str:
 def _after_splits(history: History, moment: float) -> float:
     """Returns the first time from `moment` on at which only one host may have the service."""
     for one in [] if history.has_fencing else sorted(history.injections, key=lambda one: one.began):
-        may_separate = one.harm in (Harm.HOST, Harm.NETWORK) or one.ended - one.began >= one.tolerated_s
+        may_separate = one.harm in (Harm.HOST, *SPLITS) or one.ended - one.began >= one.tolerated_s
         if may_separate and one.name not in POWER_FAULTS and one.began <= moment < one.ended + MERGE_S:
             moment = one.ended + MERGE_S
     return moment
@@ -65,8 +68,20 @@ def lost(history: History) -> str:
 
 
 def unserved(history: History) -> str:
-    """Clients were not served within the limit, after all faults had ended or while only a dead host remained."""
+    """Clients were not served within the limit, after all faults had ended or while only a dead host remained.
+    The waivers below cover the latter."""
     return history.unserved
+
+
+def slow(history: History) -> str:
+    """The round had one fault, and clients were not served for longer than randomlab/bounds.py allows. The bounds
+    follow from the defaults of ha, so they do not apply to Pacemaker."""
+    if len(history.injections) != 1 or not history.is_ours:
+        return ""
+    outage_s, allowed_s = history.outage_s(), bound_s(history, history.injections[0])
+    if outage_s <= allowed_s:
+        return ""
+    return f"the outage exceeds {allowed_s:.0f} s, and a host waited for a CPU for {history.starved_s:.1f} s of it"
 
 
 def unhealthy(history: History) -> str:
@@ -87,9 +102,10 @@ def untrue(history: History) -> str:
 
 
 def fenced(history: History) -> str:
-    """A host was fenced that had no fault, or only one that the cluster must tolerate."""
+    """A host was fenced that had no fault, or only one that the cluster must tolerate. After a split of two hosts, only
+    the one that did not serve may be fenced."""
     sound = [one for one in history.fencings if not _has_reason(history, one)]
-    return ", ".join(f"{host} was fenced at {at - history.began:.1f} s" for host, at in sound)
+    return ", ".join(f"{one.host} was fenced at {one.at - history.began:.1f} s" for one in sound)
 
 
 def _has_reason(history: History, fencing: Fencing) -> bool:
@@ -97,12 +113,33 @@ def _has_reason(history: History, fencing: Fencing) -> bool:
     own = [one for one in earlier if fencing.host in one.hosts]
     if any(one.harm is Harm.HOST for one in own):
         return True
-    is_separated = any(one.harm is Harm.NETWORK for one in earlier)
-    if is_separated and history.size == 2:
+    splits = [one for one in own if one.harm in SPLITS]
+    if history.size == 2 and not all(_served_before(history, fencing.host, split) for split in splits):
+        return True
+    # The third host may be unable to relay.
+    network_faults = [one for one in earlier if one.harm in (Harm.HOST, *SPLITS) or one.tolerated_s < math.inf]
+    if history.size > 2 and len(network_faults) > 1 and any(one.harm is Harm.LINK for one in splits):
         return True
     # Short silences add up, and an outage of the network prolongs them.
     silence = sum((min(one.ended, fencing.at) - one.began) / one.tolerated_s for one in own)
-    return silence >= 1 or (is_separated and silence > 0)
+    return silence >= 1 or (bool(splits) and silence > 0)
+
+
+def _served_before(history: History, host: str, split: Injection) -> bool:
+    """Returns whether the host had the service until the split, and nothing was about to take it away."""
+    since = split.began - SERVED_S
+    seen = [
+        one.is_there
+        for one in history.sightings
+        if one.host == host and one.what in (PRIMARY, SERVICE) and since <= one.asked <= split.began
+    ]
+    is_leaving = any(
+        one.harm in (Harm.SERVICE, Harm.MOVE) and host in one.hosts and one.began <= split.began and one.ended > since
+        for one in history.injections
+    )
+    before = history.server_before
+    has_served = all(seen) if seen else before is not None and before.host == host
+    return has_served and not is_leaving
 
 
 def disturbed(history: History) -> str:
@@ -127,7 +164,24 @@ def ignored(history: History) -> str:
     return ""
 
 
-CHECKERS: tuple[Callable[[History], str], ...] = (double, lost, unserved, unhealthy, untrue, fenced, disturbed, ignored)
+def ineffective(history: History) -> str:
+    """A step had no effect on a HEALTHY cluster. One that other faults keep from taking effect is repeated, and in the
+    end played alone."""
+    return ", ".join(history.without_effect)
+
+
+CHECKERS: tuple[Callable[[History], str], ...] = (
+    double,
+    lost,
+    unserved,
+    slow,
+    unhealthy,
+    untrue,
+    fenced,
+    disturbed,
+    ignored,
+    ineffective,
+)
 
 
 def judge(history: History) -> dict[str, str]:

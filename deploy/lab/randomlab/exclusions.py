@@ -1,31 +1,26 @@
-"""Rounds that are not drawn. A rule returns true for the rounds that it excludes. No checker makes an exception."""
+"""Rounds that are not drawn, because one of their steps could have no effect. A rule returns true for those rounds."""
 
-import math
 from collections.abc import Callable
-from itertools import accumulate
 
-from randomlab.faults import FAULTS
+from randomlab.faults import FAULTS, Target
 from randomlab.history import Harm
 from randomlab.layouts import Layout
 from randomlab.steps import Step
 
 Rule = Callable[[Layout, list[Step]], bool]
-FENCED_WITHIN_S = 8
 
 
 def _has(steps: list[Step], *faults: str) -> bool:
     return any(step.fault in faults for step in steps)
 
 
-def _beside_dead_host(steps: list[Step]) -> list[Step]:
-    """Returns the other steps of a round with a dead host, except those that cannot affect a server."""
-    others = [step for step in steps if step.fault not in ("dead", "apply", "slow-fence")]
-    return others if _has(steps, "dead") else []
-
-
-def two_dead_hosts(_: Layout, steps: list[Step]) -> bool:
-    """No layout has a majority without two of its hosts."""
-    return sum(step.fault == "dead" for step in steps) > 1
+def fault_of_a_dead_host(_: Layout, steps: list[Step]) -> bool:
+    """Nothing more can happen to a dead host."""
+    return any(
+        step.fault == "dead" and step.roles in later.roles and FAULTS[later.fault].target is not Target.ALL
+        for index, step in enumerate(steps)
+        for later in steps[index + 1 :]
+    )
 
 
 def slow_device_without_fencing(_: Layout, steps: list[Step]) -> bool:
@@ -36,29 +31,9 @@ def slow_device_without_fencing(_: Layout, steps: list[Step]) -> bool:
     )
 
 
-def dead_host_with_the_last_writes(layout: Layout, steps: list[Step]) -> bool:
-    """After a second fault, a dead host may be the only one known to have every write. It is then right to promote no
-    server until that host returns (docs/databases.md, "Recover when no server is promoted")."""
-    return layout.service.is_database and bool(_beside_dead_host(steps))
-
-
-def three_failures_of_the_service(_: Layout, steps: list[Step]) -> bool:
-    """They reach the migration-threshold of 'ha init', which bans the service from a host for 10 minutes."""
-    return sum(step.fault in ("kill", "freeze") for step in steps) >= 3
-
-
-def last_host_without_proof(layout: Layout, steps: list[Step]) -> bool:
-    """The last host of two is right to wait for its peer if it starts before it has fenced that peer, because its own
-    log may be outdated (docs/fencing.md, "Two nodes")."""
-    begins = list(accumulate(step.gap_s for step in steps))
-    died_at = next((at for at, step in zip(begins, steps, strict=True) if step.fault == "dead"), math.inf)
-    is_prompt = layout.manager.has_fencing and not _has(steps, "slow-fence")
-    fenced_at = died_at + FENCED_WITHIN_S if is_prompt else math.inf
-    others = _beside_dead_host(steps)
-    return layout.size == 2 and any(
-        step in others and at < fenced_at and FAULTS[step.fault].harm is not Harm.SERVICE
-        for at, step in zip(begins, steps, strict=True)
-    )
+def slow_bmc(layout: Layout, steps: list[Step]) -> bool:
+    """ipmi_sim answers nothing while it waits for the power switch, so it would be broken instead of slow."""
+    return layout.manager.has_bmcs and _has(steps, "slow-fence")
 
 
 def unused_device(layout: Layout, steps: list[Step]) -> bool:
@@ -66,14 +41,4 @@ def unused_device(layout: Layout, steps: list[Step]) -> bool:
     return not layout.manager.has_fencing and _has(steps, "slow-fence", "network")
 
 
-# The cluster is right not to recover from these rounds, or they try nothing.
-POINTLESS: tuple[Rule, ...] = (
-    two_dead_hosts,
-    slow_device_without_fencing,
-    dead_host_with_the_last_writes,
-    three_failures_of_the_service,
-    last_host_without_proof,
-    unused_device,
-)
-# The cluster is known to be wrong in these rounds. --known-issues draws them too. Delete a rule with its fix.
-KNOWN_ISSUES: tuple[Rule, ...] = ()
+POINTLESS: tuple[Rule, ...] = (fault_of_a_dead_host, slow_device_without_fencing, slow_bmc, unused_device)

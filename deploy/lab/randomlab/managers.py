@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from xml.etree import ElementTree
 
 from labs import LabError, wait
+from sitelab import bmc
 from sitelab.site import LIMIT_S, VIRTUAL_IP, Site, address_of
 
 from randomlab.services import PASSWORD, Service
@@ -25,7 +26,9 @@ class Commands:
     restart: str
     # Fails while the restart goes on. Clears the warning about one that was interrupted.
     end_restart: str
+    # Sets a description to {text}, which the next command then prints.
     apply: str
+    show: str
     cleanup: str
     confirm_off: str
     report: str
@@ -35,6 +38,9 @@ class Manager(ABC):
     # Whether it checks that a running service answers.
     notices_hangs: bool
     has_fencing = True
+    has_bmcs = False
+    # How long the fence agent takes to reset a host.
+    device_s = 0
 
     @abstractmethod
     def install(self, site: Site) -> None: ...
@@ -51,6 +57,9 @@ class Manager(ABC):
         """Returns HEALTHY or another word, or an empty string if the daemon does not answer."""
 
     @abstractmethod
+    def is_drained(self, site: Site, host: str) -> bool: ...
+
+    @abstractmethod
     def is_idle(self, site: Site, host: str) -> bool:
         """Returns whether the cluster has nothing left to do."""
 
@@ -64,9 +73,6 @@ END_RESTART = """list=$(ha procedures list --json) && [[ $list != *'"running"'* 
 class Ha(Manager):
     notices_hangs = True
 
-    def __init__(self, fence: str = "fence_lab") -> None:
-        self.fence = fence
-
     def install(self, site: Site) -> None:
         site.debian("install")
 
@@ -74,8 +80,12 @@ class Ha(Manager):
         site.form([host for host in site.hosts if host not in servers])
         if service.secret:
             site.on("d1", f"ha secret set {service.secret}", f"{PASSWORD}\n")
-        site.on("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} --fence {self.fence}")
+        site.on("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} {self.fencing(site)}")
         self.apply(site)
+
+    def fencing(self, site: Site) -> str:
+        """Prepares the fence devices, and returns their options of 'ha init'."""
+        return "--fence fence_lab"
 
     def apply(self, site: Site) -> None:
         site.on("d1", "ha apply --no-wait")
@@ -91,8 +101,9 @@ class Ha(Manager):
             undrain=f"ha node undrain {{host}} {flags}",
             restart=f"ha db restart db {flags}" if service.is_database else "ha restart service --yes",
             end_restart=END_RESTART if service.is_database else "true",
-            apply='ha config show > next.conf && echo "resources.vip.description = n$RANDOM" >> next.conf'
+            apply='ha config show > next.conf && echo "resources.vip.meta.description = {text}" >> next.conf'
             f" && ha apply next.conf {flags}",
+            show="ha config show",
             cleanup=f"ha cleanup {flags}",
             confirm_off="ha node confirm-off {host} --yes",
             report="ha status; ha events | tail -n 60",
@@ -103,8 +114,23 @@ class Ha(Manager):
         problems = {one["code"] for one in status.get("conditions", []) if one["severity"] != "info"}
         return "HEALTHY" if problems and problems <= REPORTS_OF_THE_PAST else str(status.get("state", ""))
 
+    def is_drained(self, site: Site, host: str) -> bool:
+        nodes = (node for one in site.hosts for node in site.get(one, "status").get("nodes", []))
+        return any((node["name"], node["state"]) == (host, "drained") for node in nodes)
+
     def is_idle(self, site: Site, host: str) -> bool:
         return site.get(host, "status").get("transition") == "settled"
+
+
+class IpmiHa(Ha):
+    """Each node has the fence device that 'ha init' writes by default: fence_ipmilan, here with a simulated BMC."""
+
+    has_bmcs = True
+    # The agent sleeps for power_wait, 2 s, after the off and after the on, and starts ipmitool five times.
+    device_s = 5
+
+    def fencing(self, site: Site) -> str:
+        return bmc.equip(site)
 
 
 class UnfencedHa(Ha):
@@ -112,8 +138,8 @@ class UnfencedHa(Ha):
 
     has_fencing = False
 
-    def __init__(self) -> None:
-        super().__init__("none")
+    def fencing(self, site: Site) -> str:
+        return "--fence none"
 
     def apply(self, site: Site) -> None:
         site.on("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
@@ -200,7 +226,8 @@ class Pacemaker(Manager):
             undrain="crm_standby -N {host} -v off",
             restart="crm_resource --restart -r service",
             end_restart="true",
-            apply="crm_resource -r vip --meta -p note -v n$RANDOM",
+            apply="crm_resource -r vip --meta -p note -v {text}",
+            show="cibadmin --query -o resources",
             cleanup="crm_resource --cleanup",
             confirm_off="true",
             report="crm_mon -1rf",
@@ -215,6 +242,11 @@ class Pacemaker(Manager):
             is_whole = nodes == {("true", "false", "false")} and resources <= {("Started", "false", None)}
             return "HEALTHY" if has_quorum and is_whole else "DEGRADED"
         return ""
+
+    def is_drained(self, site: Site, host: str) -> bool:
+        with suppress(LabError):
+            return site.on(host, f"timeout 10 crm_standby -N {host} -G -q").strip() == "on"
+        return False
 
     def is_idle(self, site: Site, host: str) -> bool:
         return "S_IDLE" in site.on(host, 'timeout 10 crmadmin -S "$(timeout 10 crmadmin -Dq 2>&1)" 2>&1; true')

@@ -1,8 +1,6 @@
 """A client, and the threads that watch the hosts from outside. They record into the current history."""
 
-import ctypes
 import itertools
-import os
 import socket
 import threading
 import time
@@ -14,11 +12,12 @@ from labs import LabError, read
 from pghosts import run
 from sitelab.site import VIRTUAL_IP
 
-from randomlab.history import Fencing, History, Request, Rows, Sighting, Status
+from randomlab.effects import cpu_wait_s
+from randomlab.history import PRIMARY, SERVICE, Fencing, Request, Rows, Sighting, Status
 from randomlab.services import TIMEOUT_S, Connection, Database
 from randomlab.stage import Stage
 
-REQUEST_PAUSE_S, SIGHTING_PAUSE_S, STATUS_PAUSE_S = 0.05, 0.1, 2
+REQUEST_PAUSE_S, SIGHTING_PAUSE_S, CPU_PAUSE_S, STATUS_PAUSE_S = 0.05, 0.1, 1, 2
 READ_TIMEOUT_S = 20
 # An ARP request for an Ethernet address, after the frame's two addresses, and an unused address to send it from.
 ARP_REQUEST, ARP_SENDER, ETH_P_ARP = bytes.fromhex("0806 0001 0800 0604 0001"), "10.88.0.2", 0x806
@@ -29,7 +28,7 @@ class Observer:
 
     def __init__(self, stage: Stage) -> None:
         self.stage, self.service = stage, stage.service
-        self.history = History(len(stage.hosts))
+        self.history = stage.layout.new_history()
         # The last host that was seen to run the service.
         self.active = stage.servers[0]
         self.acknowledged: list[int] = []
@@ -38,9 +37,10 @@ class Observer:
         run(*stage.outside, "ip", "link", "add", "probe", "arp", "off", "up", "type", "veth", "peer", "name", "probes")
         run(*stage.outside, "ip", "link", "set", "probes", "master", "hub", "up")
         stage.switch.on_fence = self._record_fencing
-        self.pool = stage.cleanup.enter_context(ThreadPoolExecutor(16, initializer=self._enter_network))
+        self.pool = stage.cleanup.enter_context(ThreadPoolExecutor(16, initializer=stage.enter_network))
         stage.cleanup.callback(self.is_over.set)
         self.watchers: list[Future[None]] = [self.pool.submit(self._request), self.pool.submit(self._watch_arp)]
+        self.watchers.append(self.pool.submit(self._watch_cpu))
         for watch in (self._watch_service, self._watch_address, self._watch_status):
             self.watchers += [self.pool.submit(watch, host) for host in stage.servers]
 
@@ -65,33 +65,28 @@ class Observer:
             return True
         return False
 
-    def _enter_network(self) -> None:
-        """Moves the calling thread, and no other, to the hosts' network."""
-        with open(f"/run/netns/{self.stage.name}-debian", "rb") as namespace:
-            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0):
-                raise OSError(os.strerror(ctypes.get_errno()))
-
     def _connection(self, timeout_s: float) -> Connection:
         return Connection((VIRTUAL_IP, self.service.port), timeout_s, self.service.log_in)
 
     def _record_fencing(self, host: str) -> None:
-        self.history.fencings.append(Fencing(host, time.monotonic()))
+        self.history.fencings.append(Fencing(host, time.monotonic(), self.stage.switch.delay_s))
         self.history.note(f"the power switch fences {host}")
 
     def _request(self) -> None:
-        row, last_error = 0, ""
+        # Each error is noted once in an outage.
+        row, noted = 0, {""}
         with closing(self._connection(TIMEOUT_S)) as connection:
             while not self.is_over.wait(REQUEST_PAUSE_S):
                 row, asked, error = row + 1, time.monotonic(), ""
                 try:
-                    self.service.request(connection, row)
-                    self.acknowledged.append(row)
+                    if self.service.request(connection, row):
+                        self.acknowledged.append(row)
                 except OSError as failure:
                     error = str(failure) or "failed"
                 self.history.requests.append(Request(asked, time.monotonic(), not error))
-                if error != last_error:
+                if error not in noted:
                     self.history.note(f"client: {error or 'served'} (row {row})")
-                last_error = error
+                noted = (noted - {""}) | {error} if error else {""}
 
     def _watch(self, what: str, host: str, is_there: Callable[[int], bool]) -> None:
         was_there = False
@@ -112,7 +107,7 @@ class Observer:
             return found
 
         with closing(Connection("", TIMEOUT_S, self.service.log_in)) as local:
-            self._watch("a writable primary" if self.service.is_database else "the service", host, runs)
+            self._watch(PRIMARY if self.service.is_database else SERVICE, host, runs)
 
     def _watch_address(self, host: str) -> None:
         self._watch("the virtual IP", host, lambda pid: f"|-- {VIRTUAL_IP}\n" in read(f"/proc/{pid}/net/fib_trie"))
@@ -136,6 +131,15 @@ class Observer:
                 answered = time.monotonic()
                 for host in self.stage.hosts:
                     self.history.sightings.append(Sighting("an ARP answer", host, asked, answered, host in hosts))
+
+    def _watch_cpu(self) -> None:
+        """Adds up how long the hosts waited for a CPU during outages, which tells an overloaded machine apart."""
+        before: dict[int, float] = {}
+        while not self.is_over.wait(CPU_PAUSE_S):
+            now = {pid: cpu_wait_s(pid) for pid in map(self.stage.init, self.stage.hosts)}
+            if not self.is_served_since(time.monotonic() - CPU_PAUSE_S):
+                self.history.starved_s += max(0, *(now[pid] - before.get(pid, now[pid]) for pid in now))
+            before = now
 
     def _watch_status(self, host: str) -> None:
         """The status matters only during an outage, and a query costs the host some CPU time."""

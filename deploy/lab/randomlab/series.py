@@ -73,7 +73,8 @@ def _figures(history: History) -> str:
     fenced = ",".join(one.host for one in history.fencings) or "none"
     active = history.server_before.host if history.server_before else "unknown"
     took = f"took {time.monotonic() - history.began:.0f} s at load {os.getloadavg()[0]:.0f}"
-    return f"a={active}, outage {history.outage_s():.1f} s, fenced {fenced}, {took}"
+    waived = f" (waived: {history.waived})" if history.waived else ""
+    return f"a={active}, outage {history.outage_s():.1f} s{waived}, fenced {fenced}, {took}"
 
 
 def _report(stage: Stage) -> str:

@@ -1,29 +1,29 @@
 """The hosts of a layout, with their service under its cluster manager."""
 
+import ctypes
+import errno
 import os
 import shlex
+import socket
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 
 from labs import LabError
 from pghosts import STORE
-from sitelab.site import Site
+from sitelab.site import POWER_PORT, POWER_SWITCH, Site
 
 from randomlab.layouts import Layout
 
 COMMAND_LIMIT_S = 60
-
-
-def find_root() -> None:
-    """Selects the root file system of the manual's hosts, which has the databases and Pacemaker."""
-    if not os.environ.setdefault("HA_DEBIAN_ROOT", str(next(STORE.glob("bookworm-postgresql-15_*_nftables"), ""))):
-        raise LabError("The hosts have no root file system yet. Run 'deploy/lab/random-faults root'.")
+# A host's kernel refuses a connection to this port at once, however busy its processes are.
+CLOSED_PORT, REFUSAL_S = 9, 0.3
 
 
 class Stage(Site):
     def __init__(self, name: str, layout: Layout, cleanup: ExitStack) -> None:
         super().__init__(name, layout.size, cleanup, "--root-disk")
-        self.service, self.manager = layout.service, layout.manager
+        self.layout, self.service, self.manager = layout, layout.service, layout.manager
         self.servers = self.hosts[: layout.servers]
 
     def set_up(self) -> None:
@@ -54,7 +54,38 @@ class Stage(Site):
                 if not self.switch.power_on(host) and host not in self.switch.broken:
                     raise LabError(f"{host} does not start")
 
-    def server_pid(self, host: str) -> int:
+    def pid(self, host: str, command: str) -> int:
+        """Returns the pid that a command prints on the host, or 0."""
         with suppress(ValueError):
-            return int(self.attempt(host, self.service.pid_command)[1])
+            return int(self.attempt(host, command)[1])
         return 0
+
+    def enter_network(self) -> None:
+        """Moves the calling thread, and no other, to the hosts' network."""
+        with open(f"/run/netns/{self.name}-debian", "rb") as namespace:
+            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0):
+                raise OSError(os.strerror(ctypes.get_errno()))
+
+    def answers(self, *addresses: str) -> bool:
+        """Returns whether a kernel answers at any of these addresses."""
+
+        def refuses(address: str) -> bool:
+            with socket.socket() as probe:
+                probe.settimeout(REFUSAL_S)
+                return probe.connect_ex((address, CLOSED_PORT)) == errno.ECONNREFUSED
+
+        with ThreadPoolExecutor(initializer=self.enter_network) as pool:
+            return any(pool.map(refuses, addresses))
+
+    def power_status_s(self) -> float:
+        """Returns how long the power switch takes to answer a question."""
+
+        def ask() -> None:
+            with socket.create_connection((POWER_SWITCH, POWER_PORT), COMMAND_LIMIT_S) as connection:
+                connection.sendall(b"status d1\n")
+                connection.recv(100)
+
+        began = time.monotonic()
+        with ThreadPoolExecutor(initializer=self.enter_network) as pool:
+            pool.submit(ask).result()
+        return time.monotonic() - began

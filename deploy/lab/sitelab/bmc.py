@@ -5,7 +5,9 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from labs import LabError, wait
-from pghosts import run
+from pghosts import STORE, run
+
+from sitelab.site import Site
 
 PASSWORD = "secret"
 AUTHENTICATION = "none md2 md5 straight"
@@ -40,13 +42,17 @@ def address_of(host: str) -> str:
     return f"10.89.0.10{host[1]}"
 
 
-def init_options(hosts: list[str]) -> str:
-    """Returns the options of 'ha init'. The agent keeps its defaults, but ipmi_sim lacks ipmitool's default cipher."""
-    parameters = ["username=admin", "cipher=3", *(f"{host}:ip={address_of(host)}" for host in hosts)]
+def equip(site: Site) -> str:
+    """Starts the BMCs of a cluster, stores their password in it, and returns their options of 'ha init'."""
+    for host in site.hosts:
+        _start(host, STORE / site.name, site.outside, site.switch.agent, site.cleanup)
+    site.on("d1", "ha secret set fence", f"{PASSWORD}\n")
+    # The agent keeps its defaults, but ipmi_sim lacks ipmitool's default cipher.
+    parameters = ["username=admin", "cipher=3", *(f"{host}:ip={address_of(host)}" for host in site.hosts)]
     return " ".join(f"--fence-param {parameter}" for parameter in parameters)
 
 
-def start(host: str, store: Path, outside: tuple[str, ...], agent: str, cleanup: ExitStack) -> None:
+def _start(host: str, store: Path, outside: tuple[str, ...], agent: str, cleanup: ExitStack) -> None:
     """Returns when the host's BMC listens. `outside` runs a command in the namespace of the lab's bridges."""
     directory, address = store / f"bmc-{host}", address_of(host)
     directory.mkdir()

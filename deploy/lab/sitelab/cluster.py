@@ -3,7 +3,7 @@
 from contextlib import ExitStack
 
 from labs import LabError, wait
-from pghosts import STORE, run
+from pghosts import run
 
 from sitelab import bmc
 from sitelab.site import LIMIT_S, VIRTUAL_IP, Site
@@ -20,12 +20,7 @@ class Cluster(Site):
         """Follows the tutorial, and changes no setting."""
         self.debian("install")
         self.form()
-        fencing = "--fence fence_lab"
-        if self.has_bmcs:
-            for host in self.hosts:
-                bmc.start(host, STORE / self.name, self.outside, self.switch.agent, self.cleanup)
-            self.on("d1", "ha secret set fence", f"{bmc.PASSWORD}\n")
-            fencing = bmc.init_options(self.hosts)
+        fencing = bmc.equip(self) if self.has_bmcs else "--fence fence_lab"
         self.on("d1", f"ha init service --unit nginx --address {VIRTUAL_IP} {fencing}")
         self.on("d1", f"ha apply --wait={LIMIT_S}s")
         self.settled_active()

@@ -28,6 +28,10 @@ def address_of(host: str) -> str:
     return f"10.88.0.1{host[1]}"
 
 
+def management_address_of(host: str) -> str:
+    return f"10.89.0.1{host[1]}"
+
+
 class Site:
     """The hosts d1 to dN, booted with further `options` of 'debian bare'. Whatever it starts ends with `cleanup`."""
 

@@ -55,6 +55,8 @@ class Connection:
 
 class Service(ABC):
     is_database = False
+    # Whether a restart of a replica can lose what it has acknowledged.
+    replicas_forget = False
     # The arguments of 'ha init', and the secret that its file uses.
     recipe: str
     secret = ""
@@ -73,8 +75,8 @@ class Service(ABC):
     def log_in(self, connection: Connection) -> None: ...
 
     @abstractmethod
-    def request(self, connection: Connection, row: int) -> None:
-        """Returns if the request was served. A database has then acknowledged the row."""
+    def request(self, connection: Connection, row: int) -> bool:
+        """Raises OSError unless the request is served. Returns whether a database has promised to keep the row."""
 
     @abstractmethod
     def is_active(self, root: str, local: Connection) -> bool:

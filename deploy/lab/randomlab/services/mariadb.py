@@ -17,6 +17,7 @@ OK, END, ERROR, QUERY = b"\0", b"\xfe", b"\xff", b"\3"
 
 class Mariadb(Database):
     recipe, secret, port, unix_socket = "mariadb", "replicator", 3306, "/run/mysqld/mysqld.sock"
+    replicas_forget = True
     pid_command = "pgrep -ox mariadbd"
     log_command = "tail -n 60 /var/lib/mysql/*.err /var/lib/mysql/ha*.log"
 
@@ -29,8 +30,9 @@ class Mariadb(Database):
         if not _receive(connection).startswith(OK):
             raise OSError("the server asks for a password")
 
-    def request(self, connection: Connection, row: int) -> None:
+    def request(self, connection: Connection, row: int) -> bool:
         _query(connection, f"insert into test.writes values ({row})")
+        return True
 
     def is_active(self, root: str, local: Connection) -> bool:
         return _query(local, "select @@global.read_only") in ([b"0"], [b"OFF"])

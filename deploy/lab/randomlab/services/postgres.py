@@ -2,17 +2,19 @@
 
 import struct
 
-from pghosts import CONFIG, CREATE_ROLES, DATA, LISTEN
+from pghosts import CREATE_ROLES, LISTEN
 
 from randomlab.services import Connection, Database
 
+# The shell finds the version that the hosts have.
+DATA, CONFIG = "/var/lib/postgresql/*/main", "/etc/postgresql/*/main"
 SETTINGS = f"""{LISTEN}
 printf '%s\\n' 'max_slot_wal_keep_size = 1GB' 'logging_collector = on' >> {CONFIG}/postgresql.conf
 sed -i '1i local all app trust\\nhost all app 10.88.0.0/24 trust' {CONFIG}/pg_hba.conf
 """
-CREATE_TABLE = """pg_ctlcluster 15 main start
+CREATE_TABLE = """pg_ctlcluster "$(ls /etc/postgresql)" main start
 psql -qU app postgres -c 'create table writes (id int)'
-pg_ctlcluster 15 main stop
+pg_ctlcluster "$(ls /etc/postgresql)" main stop
 """
 
 
@@ -27,8 +29,9 @@ class Postgres(Database):
     def log_in(self, connection: Connection) -> None:
         _exchange(connection, b"", b"\0\3\0\0user\0app\0database\0postgres\0\0")
 
-    def request(self, connection: Connection, row: int) -> None:
+    def request(self, connection: Connection, row: int) -> bool:
         _query(connection, f"insert into writes values ({row})")
+        return True
 
     def is_active(self, root: str, local: Connection) -> bool:
         return _query(local, "show transaction_read_only") == [b"off"]

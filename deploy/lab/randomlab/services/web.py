@@ -17,12 +17,13 @@ class Web(Service):
     def log_in(self, connection: Connection) -> None:
         pass
 
-    def request(self, connection: Connection, row: int) -> None:
+    def request(self, connection: Connection, row: int) -> bool:
         with closing(connection), connection:
             connection.send(b"GET / HTTP/1.0\r\n\r\n")
             if (status := connection.read(12)[9:]) != b"200":
                 raise OSError(f"HTTP status {status.decode(errors='replace')}")
             connection.input.read()
+        return True
 
     def is_active(self, root: str, local: Connection) -> bool:
         return bool(read(f"{root}/sys/fs/cgroup/system.slice/nginx.service/cgroup.procs"))
