@@ -91,7 +91,8 @@ internal static class ChangeGuard
         // A preview runs the scheduler twice, so it is skipped when nothing would use it.
         var preview = request.IsDryRun || request is { IsForced: false, Allowed: not null }
             ? PreviewView.Of(cib, change, now) : null;
-        var refusal = DatabaseRecords.Refusal(cib, change) ?? preview?.Refusal ?? CibChanges.Apply(cib, change).Refusal;
+        var refusal = DatabaseRecords.Refusal(cib, change) ?? preview?.Refusal
+            ?? MaskedValues.Refusal(cib.Configuration, change) ?? CibChanges.Apply(cib, change).Refusal;
 
         // Without an active epoch, the CIB may still show a failed node as online. A manual confirmation that the node
         // is off must not be rejected because of that stale status.

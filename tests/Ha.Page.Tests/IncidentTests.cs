@@ -1,5 +1,3 @@
-using System.Text;
-using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
@@ -194,11 +192,6 @@ public sealed class IncidentTests(Browser browser)
         await page.Context.CloseAsync();
     }
 
-    private static void Apply(PaperCluster cluster, string address)
-    {
-        var text = Configuration.Replace("192.0.2.10", address, StringComparison.Ordinal);
-        var file = ClusterFileReader.Read([("cluster.conf", Encoding.UTF8.GetBytes(text))]);
-        cluster.Commit(new CibChange.SetConfiguration(file.Configuration!, text, null, "new address"), "ana");
-        cluster.Settle();
-    }
+    private static void Apply(PaperCluster cluster, string address) =>
+        cluster.Apply(Configuration.Replace("192.0.2.10", address, StringComparison.Ordinal));
 }

@@ -38,6 +38,8 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
     /// <summary>The cluster's time; it goes on with what happens.</summary>
     public DateTimeOffset Now { get; private set; }
 
+    public long HostOffsetSeconds { get; set; }
+
     public string Socket => Path.Combine(_folder, "api.sock");
 
     public string Folder => _folder;
@@ -47,6 +49,9 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
 
     /// <summary>Operations that fail: "start web beta".</summary>
     public HashSet<string> Failing { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The exit reason of those operations.</summary>
+    public string Failure { get; set; } = "port 80 is taken by another program";
 
     /// <summary>A cluster of a file, with everything started.</summary>
     public static async Task<PaperCluster> Start(string configuration, TimeSpan? ago = null)
@@ -149,6 +154,18 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         }
     }
 
+    /// <summary>Applies a file, as another admin would.</summary>
+    public void Apply(string text)
+    {
+        var file = ClusterFileReader.ReadText(text);
+        Commit(new CibChange.SetConfiguration(file.Configuration!, text, null, ""), "ana");
+        Settle();
+    }
+
+    /// <summary>Creates a token for the web UI.</summary>
+    public async Task<string> Token(string name, string role) =>
+        (await Run("token", "add", name, "--role", role, "--state", Folder)).Out.Trim();
+
     /// <summary>Nothing happens for a while.</summary>
     public void Pass(TimeSpan time) => Now += time;
 
@@ -230,7 +247,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         {
             Status = OperationStatus.Done,
             ExitCode = isFailing ? 1 : isProbe ? NotRunning : 0,
-            ExitReason = isFailing ? "port 80 is taken by another program" : "",
+            ExitReason = isFailing ? Failure : "",
             LastChange = Seconds,
             ExecTimeMs = 40,
         };

@@ -135,7 +135,9 @@ internal static class CibUpdate
             EditedConfiguration.WithoutState(cib.Configuration), EditedConfiguration.WithoutState(next)).IsEmpty;
         var revision = new CibChange.SetConfiguration(
             next, isFileCurrent ? cib.SourceText : "", cib.Revision, EditedConfiguration.Source);
-        if (ProtectedResources.Refusal(cib.Configuration, revision, []) is { } refusal)
+        if ((ProtectedResources.Refusal(cib.Configuration, revision, []) ?? overrides.Prepend(revision)
+            .Select(one => MaskedValues.Refusal(cib.Configuration, one)).FirstOrDefault(why => why is not null))
+            is { } refusal)
         {
             return new ToolOutcome.Fail(ExitCode.Refused, refusal);
         }

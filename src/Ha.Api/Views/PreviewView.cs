@@ -79,7 +79,7 @@ internal static class PreviewView
                     + (EndsMaintenance(change) ? ProbeWarning : "") + LaterStarts(plan),
                 Revision = applied.Cib.Revision,
             },
-            applied.Refusal,
+            MaskedValues.Refusal(cib.Configuration, change) ?? applied.Refusal,
             WithoutNamedParent(touched, change, cib)) { Stops = touched.Count > 0 };
     }
 

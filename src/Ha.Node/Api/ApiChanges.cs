@@ -151,7 +151,10 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             var preview = PreviewView.Of(cib, change, now());
             var plan = PreviewView.WithWarnings(preview.Reply, Renames.Warnings(cib, change));
             await (preview.Refusal.Length > 0
-                ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.RevisionMoved, preview.Refusal)
+                ? ApiServer.Refuse(
+                    context, StatusCodes.Status409Conflict,
+                    expected is { } seen && seen != cib.Revision ? ExitCode.RevisionMoved : ExitCode.Refused,
+                    preview.Refusal)
                 : ApiServer.Write(
                     context,
                     plan with { Changes = [.. ConfigurationDiff.Of(cib.Configuration, configuration)] },
