@@ -187,8 +187,7 @@ internal static class FeasibilityView
         }
 
         // Prefer a ban on the target node; otherwise report the resource's general cause.
-        var own = member.Reasons.FirstOrDefault(reason => reason.Node == node && reason.Score.IsBan)
-            ?? WhyAnswer.PromotionBanOn(member, node ?? "");
+        var own = node is null ? null : WhyAnswer.BanOn(member, node) ?? WhyAnswer.PromotionBanOn(member, node);
         var text = own is null ? member.Text
             : StepView.WithSource(CauseText.OnNode(own.Node, own.Text), own.Origin.ToString());
         var because = text.Length == 0 ? "" : $": {text}";

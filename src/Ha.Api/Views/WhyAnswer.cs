@@ -67,10 +67,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
 
         // Report a ban on this node if there is one. Otherwise report why the resource cannot run anywhere, or why
         // another node was chosen.
-        var own = resource.Reasons
-            .Where(reason => reason.Node == node && reason.Score.IsBan)
-            .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
-            .FirstOrDefault();
+        var own = BanOn(resource, node);
         var cause = own is not null ? CauseOf(own, CauseText.OnNode(node, own.Text) + RuleNote(view.Cib, own))
             : resource.AssignedTo is null || resource.AssignedTo == node ? Of(view, resource).Main
             : CompareNodes(resource, resource.AssignedTo, node);
@@ -82,6 +79,13 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
         var answer = With($"{resource.Id} is not running on {node}", cause);
         return answer with { Text = $"{answer.Text} {PlacementText(resource)}." };
     }
+
+    /// <summary>Returns the decisive ban of a resource from a node, or null. The node's own state comes first, because
+    /// the bans that pass along colocations follow from it.</summary>
+    public static Reason? BanOn(ResourcePlan resource, string node) => resource.Reasons
+        .Where(reason => reason.Node == node && reason.Score.IsBan)
+        .OrderBy(reason => IsAboutNode(reason.Code) ? 0 : reason.Code == resource.Code ? 1 : 2)
+        .FirstOrDefault();
 
     /// <summary>Returns what bans the promoted role from a node, or null.</summary>
     public static Reason? PromotionBanOn(ResourcePlan resource, string node) => resource.PromotedOn.Contains(node)

@@ -188,6 +188,25 @@ public sealed class CommandOutcomeTests
         Assert.Equal(why, PatchRules.WhyNeeded(_world.Cib, "n1", reboots: true, _world.Now));
     }
 
+    [Theory]
+    [InlineData("web", "standby", "n2 is drained")]
+    [InlineData("fs", "standby", "n2 is drained")]
+    [InlineData("app", "standby", "n2 is drained")]
+    [InlineData("db-clone", "standby", "n2 is drained")]
+    [InlineData("web", "maintenance", "n2 is in maintenance mode")]
+    [InlineData("app", "maintenance", "n2 is in maintenance mode")]
+    public void A_move_to_an_unavailable_node_is_explained_by_that_node(string id, string attribute, string why)
+    {
+        Start(Database);
+        Do("attribute n1 master-db 100", "attribute n2 master-db 50", "settle");
+        var cib = Ha.InformationBase.Apply.CibChanges.Apply(
+            _world.Cib, new CibChange.SetAttribute("n2", attribute, "on", IsPermanent: true, "")).Cib;
+        Assert.StartsWith(
+            $"{id} cannot move to n2: {why}",
+            FeasibilityView.WhyUnachievable(cib, new CibChange.RequestMove(id, "n2", "", _world.Now), _world.Now),
+            StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_primary_is_not_moved_if_no_other_instance_can_be_promoted()
     {
