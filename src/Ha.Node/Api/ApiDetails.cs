@@ -1,3 +1,4 @@
+using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
@@ -11,7 +12,7 @@ namespace Ha.Node.Api;
 /// because the web UI is often on a shared screen during an incident.</summary>
 internal sealed class ApiDetails(INodeGateway node)
 {
-    private Cib Masked => EncodedCibCache.For(AccessRole.Viewer, node.View.Cib);
+    private Cib Masked => HostTime.With(EncodedCibCache.For(AccessRole.Viewer, node.View.Cib), node.HostOffsetSeconds);
 
     /// <summary>Handles GET /v1/resources/NAME.</summary>
     public Task Resource(HttpContext context) => DetailsView.OfResource(Masked, NameIn(context)) is { } reply
@@ -24,9 +25,12 @@ internal sealed class ApiDetails(INodeGateway node)
         : RefuseName(context, "node");
 
     /// <summary>Handles GET /v1/fencing, which includes this node's attempts that are not yet in the log.</summary>
-    public Task Fencing(HttpContext context) => ApiServer.Write(
-        context, FenceView.History(node.View.Cib, HealthRules.FencingOf(node.View), null),
-        ReplyJson.Default.FenceHistoryReply);
+    public Task Fencing(HttpContext context) =>
+        ApiServer.Write(context, FencingOf(node.View, node.HostOffsetSeconds), ReplyJson.Default.FenceHistoryReply);
+
+    /// <summary>Returns the fencing history, dated by this host's clock.</summary>
+    public static FenceHistoryReply FencingOf(ReplicaView view, long hostOffsetSeconds) =>
+        FenceView.History(HostTime.With(view.Cib, hostOffsetSeconds), HealthRules.FencingOf(view), null);
 
     private static string NameIn(HttpContext context) => context.Request.RouteValues["name"] as string ?? "";
 

@@ -229,8 +229,8 @@ internal sealed class ApiRoutes
         Cib = EncodedCibCache.BytesFor(ApiServer.RoleOf(context, view.Cib.Configuration), view.Cib),
         Now = Now(),
         DetectionMs = view.DetectionTime > TimeSpan.Zero ? (long)view.DetectionTime.TotalMilliseconds : null,
-        Fencing = view.UnloggedFencing.IsEmpty ? null
-            : FenceView.History(view.Cib, HealthRules.FencingOf(view), null).Records,
+        Fencing = view.UnloggedFencing.IsEmpty && view.Cib.Status.Fencing.IsEmpty ? null
+            : ApiDetails.FencingOf(view, _node.HostOffsetSeconds).Records,
     };
 
     // Subscribes to the next change before testing the condition, so that a change between the two steps is not missed.

@@ -17,6 +17,9 @@ internal interface INodeGateway
     /// of the host's wall clock.</summary>
     long ClusterSeconds => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
 
+    /// <summary>This host's clock minus the cluster clock, for <see cref="HostTime"/>.</summary>
+    long HostOffsetSeconds => InformationBase.Records.ClockCorrection.Of(View.Cib.Configuration);
+
     /// <summary>What this daemon has observed outside the log.</summary>
     LocalFacts Local => LocalFacts.None;
 

@@ -45,6 +45,10 @@ internal sealed partial class NodeHost
     public long ClusterSeconds => View.Seconds(_system.Scheduler.MonotonicClock, _system.Scheduler.Now);
 
     /// <inheritdoc/>
+    public long HostOffsetSeconds =>
+        Api.HostTime.OffsetOf(View, _system.Scheduler.MonotonicClock, _system.Scheduler.Now);
+
+    /// <inheritdoc/>
     public Task<ClusterFile> CheckAgents(ClusterFile file, CancellationToken cancel) =>
         AgentInspection.Of(file, _settings, checksHost: false, cancel);
 
