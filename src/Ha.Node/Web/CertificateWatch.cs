@@ -31,8 +31,7 @@ internal sealed class CertificateWatch(WebCertificate certificate, TimeProvider 
 
             return _failedChecks < ChecksBeforeRenewal ? null : Renew(problem);
         }
-        catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException
-            or ArgumentException)
+        catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
         {
             // The files do not exist yet, or are being replaced. A server logs why it cannot start.
             return null;

@@ -24,7 +24,7 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
     private static readonly Lock s_making = new();
 
     private readonly Lock _gate = new();
-    private (DateTime WrittenAt, SslStreamCertificateContext Context)? _read;
+    private (string Certificate, string Key, SslStreamCertificateContext Context)? _read;
 
     public string CertificateFile => settings.Page.Certificate ?? Path.Combine(settings.StateDirectory, "page.pem");
 
@@ -62,7 +62,8 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
         },
     };
 
-    /// <summary>Returns the certificate, reloading it if its file has changed.</summary>
+    /// <summary>Returns the certificate, reloading it if its files have changed. The previous one stays in use while
+    /// they are invalid, as between the writes of a renewal.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     /// <exception cref="CryptographicException">The file is not a valid certificate, or the key does not
     /// match.</exception>
@@ -70,16 +71,22 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
     {
         lock (_gate)
         {
-            var writtenAt = File.GetLastWriteTimeUtc(CertificateFile);
-            if (_read is not { } read || read.WrittenAt != writtenAt)
+            try
             {
-                var chain = new X509Certificate2Collection();
-                chain.ImportFromPemFile(CertificateFile);
-                var own = X509Certificate2.CreateFromPemFile(CertificateFile, KeyFile);
-                _read = read = (writtenAt, SslStreamCertificateContext.Create(own, chain, offline: true));
-            }
+                // The contents are compared, because the time of a symbolic link does not change with its target.
+                var (certificate, key) = (File.ReadAllText(CertificateFile), File.ReadAllText(KeyFile));
+                if (_read is not { } read || read.Certificate != certificate || read.Key != key)
+                {
+                    _read = read = (certificate, key, ContextOf(certificate, key));
+                }
 
-            return read.Context;
+                return read.Context;
+            }
+            catch (Exception e) when (_read is { } last
+                && e is IOException or CryptographicException or UnauthorizedAccessException)
+            {
+                return last.Context;
+            }
         }
     }
 
@@ -97,10 +104,24 @@ internal sealed class WebCertificate(NodeSettings settings, TimeProvider time)
             return settings.Page.Certificate is null ? [] : Current().TargetCertificate.Extensions
                 .OfType<X509SubjectAlternativeNameExtension>().SelectMany(names => names.EnumerateDnsNames()).ToList();
         }
-        catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException
-            or ArgumentException)
+        catch (Exception e) when (e is IOException or CryptographicException or UnauthorizedAccessException)
         {
             return [];
+        }
+    }
+
+    private SslStreamCertificateContext ContextOf(string certificate, string key)
+    {
+        try
+        {
+            var chain = new X509Certificate2Collection();
+            chain.ImportFromPem(certificate);
+            var own = X509Certificate2.CreateFromPem(certificate, key);
+            return SslStreamCertificateContext.Create(own, chain, offline: true);
+        }
+        catch (ArgumentException e)
+        {
+            throw new CryptographicException($"the key in {KeyFile} does not match the certificate in {CertificateFile}", e);
         }
     }
 
