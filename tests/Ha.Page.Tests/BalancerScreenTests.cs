@@ -36,7 +36,10 @@ public sealed class BalancerScreenTests(Browser browser)
         await Browser.AssertOpenToAll(open.Page);
 
         await section.GetByRole(AriaRole.Link, new() { Name = "Preview drain of a" }).PressAsync("Enter");
-        await open.Page.GetByRole(AriaRole.Button, new() { Name = "Run this command", Exact = true }).PressAsync("Enter");
+        await open.Page.GetByLabel("Reason").FillAsync("upgrade");
+        await open.Page.Keyboard.PressAsync("Enter");
+        await Expect(open.Page.Locator(".line code")).ToHaveTextAsync("ha balancer drain www a --reason upgrade");
+        await open.Page.Button("Run this command").PressAsync("Enter");
         await Eventually.TrueAsync(() => Task.FromResult(MetaAttributes.Of(cluster.View.Cib.Configuration, "www", "drained-a") == "true"));
     }
 }

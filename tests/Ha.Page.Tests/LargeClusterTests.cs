@@ -57,6 +57,29 @@ public sealed class LargeClusterTests(Browser browser)
         await Browser.AssertFits(page);
     }
 
+    [Fact, Requires(Need.Chromium)]
+    public async Task On_a_phone_a_node_of_a_large_cluster_is_drained_and_a_resource_is_explained()
+    {
+        var cluster = await PaperCluster.Start(
+            "cluster { name = big, properties.stonith-enabled = false }\n"
+            + string.Concat(Enumerable.Range(1, Nodes).Select(number => $"nodes.node-{number:00}.id = {number}\n"))
+            + string.Concat(Enumerable.Range(1, Nodes).Select(number => $"resources.app-{number:00}.agent = \"ocf:lab:app\"\n")));
+        await using var open = await OpenPage.Of(cluster, await browser.Open(360, 740));
+        var page = open.Page;
+        await Expect(page.Locator("[data-id=app-32]")).ToHaveAttributeAsync("data-where", "node-32");
+        await page.Locator(".node", new() { HasText = "node-32" }).ClickAsync();
+        await page.Link("Drain").ClickAsync();
+        await page.Button("Run this command").ClickAsync();
+        await page.Link("Show the status").ClickAsync();
+        await Expect(page.Locator("[data-id=app-32]")).Not.ToHaveAttributeAsync("data-where", "node-32");
+        await Browser.Picture(page, "360-9-large");
+        await Browser.AssertFits(page);
+
+        await page.Locator("[data-id=app-32] .name").ClickAsync();
+        await Expect(page.Locator("dialog thead th.n")).ToHaveCountAsync(Nodes);
+        Assert.True(await page.Locator("dialog").EvaluateAsync<bool>("panel => panel.scrollWidth === panel.clientWidth"));
+    }
+
     [Theory, Requires(Need.Chromium)]
     [InlineData(2, 1280)]
     [InlineData(5, 1280)]

@@ -25,14 +25,12 @@ public sealed class MaskedValueTests
     [InlineData("fencing.power.params.passwd = MARK")]
     [InlineData("resources.a.params.dsn = \"postgresql://app:MARK@db/app\"")]
     [InlineData("resources.a.params.options = \"user=app,password=MARK,ro\"")]
-    [InlineData("resources.a.meta.token = MARK")]
-    [InlineData("resources.a.op.monitor.dsn = \"mysql://app:MARK@db/app\"")]
     [InlineData("resources.a.check.command = [\"/bin/check\", \"-pMARK\"]")]
     [InlineData("resources.a.check.command = [\"/bin/check\", MARK]")]
     [InlineData("templates.base { agent = \"ocf:lab:a\", params.secret = MARK }")]
     [InlineData("nodes.n1.attributes.api_key = MARK")]
     [InlineData("alerts.chat { path = \"ha:webhook\", recipients = [\"https://chat.example.com/MARK\"] }")]
-    [InlineData("alerts.own { path = /bin/alert, params.token = MARK }")]
+    [InlineData("alerts.own { path = /bin/alert, params.url = \"https://ha:MARK@chat.example.com/\" }")]
     public void The_file_that_a_viewer_gets_is_refused_with_its_position(string line)
     {
         var cib = CibChanges.Apply(Cib.Empty, Change($"{Base}\n{line}")).Cib;

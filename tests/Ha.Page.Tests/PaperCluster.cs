@@ -246,7 +246,7 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
         var entry = operation.Entry with
         {
             Status = OperationStatus.Done,
-            ExitCode = isFailing ? 1 : isProbe ? NotRunning : 0,
+            ExitCode = isFailing ? 1 : isProbe ? NotRunning : operation.Entry.ExpectedExitCode,
             ExitReason = isFailing ? Failure : "",
             LastChange = Seconds,
             ExecTimeMs = 40,

@@ -191,6 +191,8 @@ public sealed class ScreenTests(Browser browser)
         await Browser.AssertOpenToAll(page);
         await page.Keyboard.TypeAsync("wrong");
         await page.Keyboard.PressAsync("Enter");
+        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("This token is not valid.");
+        await Browser.Picture(page, "360-0-door-refused");
         await Expect(page.Locator("#token-help")).ToContainTextAsync("ha token add NAME --role viewer");
         await page.GetByLabel("Token").FillAsync(token.Trim());
         await page.Keyboard.PressAsync("Enter");

@@ -19,10 +19,11 @@ internal sealed class ServedPage : IAsyncDisposable
     /// <summary>Of its certificate, as the node's log has it, without colons.</summary>
     public string Fingerprint { get; }
 
-    public static async Task<ServedPage> Of(PaperCluster cluster, AccessLog log)
+    public static async Task<ServedPage> Of(PaperCluster cluster, AccessLog log, WebSettings? page = null)
     {
         var place = new IPEndPoint(IPAddress.Loopback, TestPorts.Next());
-        var settings = new NodeSettings { StateDirectory = cluster.Folder, Page = new WebSettings { Listen = place } };
+        page = (page ?? new WebSettings()) with { Listen = place };
+        var settings = new NodeSettings { StateDirectory = cluster.Folder, Page = page };
         var said = new TaskCompletionSource<(bool IsTrouble, string Text)>(
             TaskCreationOptions.RunContinuationsAsynchronously);
         var server = WebUiServer.Start(

@@ -99,6 +99,9 @@ internal sealed record NodeReply
 
     /// <summary>The URL of the node's web UI. Null if it serves none on the network, and for a witness.</summary>
     public string? WebUrl { get; init; }
+
+    /// <summary>True for a witness; otherwise absent.</summary>
+    public bool? Witness { get; init; }
 }
 
 /// <summary>A resource in <c>ha status</c>, with its group members or clone instances.</summary>
@@ -300,8 +303,8 @@ internal sealed record CibReply
     /// <summary>The time after which the engine considers a silent node failed; omitted if it is not known.</summary>
     public long? DetectionMs { get; init; }
 
-    /// <summary>The fencing history including attempts that are not in the CIB; omitted if there are no such
-    /// attempts.</summary>
+    /// <summary>The fencing history by the responding host's clock, including attempts that are not in the CIB; omitted
+    /// if it is empty.</summary>
     public IReadOnlyList<FenceRecordReply>? Fencing { get; init; }
 }
 

@@ -46,6 +46,8 @@ internal static class MemberStatusView
                 }));
         }
 
+        nodes = nodes.ConvertAll(node =>
+            Witnesses.Contains(cib.Configuration, node.Name) ? node with { Witness = true } : node);
         return status with { Nodes = nodes, NodesOnline = status.NodesOnline + online, NodesTotal = nodes.Count };
     }
 

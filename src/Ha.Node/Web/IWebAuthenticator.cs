@@ -23,6 +23,13 @@ internal interface IWebAuthenticator
 
     /// <summary>The message for an unauthenticated user, which explains how to get access.</summary>
     string Help { get; }
+
+    /// <summary>The message for a sign-in with an invalid credential.</summary>
+    string Rejection { get; }
+
+    /// <summary>Returns the 256-bit key with which a page encrypts the user's unsaved edit. It must be the same in the
+    /// user's next session, and no other user may get it.</summary>
+    byte[] DraftKeyOf(WebUser user);
 }
 
 /// <summary>A user who is signed in to the web UI.</summary>

@@ -12,6 +12,7 @@ namespace Ha.Node.Web;
 internal sealed class OneTimeLinkAuth(TimeProvider time) : IWebAuthenticator
 {
     private readonly long _madeAt = time.GetTimestamp();
+    private readonly byte[] _draftKey = RandomNumberGenerator.GetBytes(32);
     private string? _key = Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(24));
 
     /// <summary>The loopback port on which the web UI listens.</summary>
@@ -25,6 +26,12 @@ internal sealed class OneTimeLinkAuth(TimeProvider time) : IWebAuthenticator
 
     /// <inheritdoc/>
     public string Help => "This sign-in link has expired or was already used. Run 'ha web' to get a new one.";
+
+    /// <inheritdoc/>
+    public string Rejection => Help;
+
+    /// <inheritdoc/>
+    public byte[] DraftKeyOf(WebUser user) => _draftKey;
 
     /// <inheritdoc/>
     public string? CheckHost(HostString host) => host.Host is "127.0.0.1" or "localhost" or "[::1]"

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Ha.Actors.Replication;
 using Microsoft.AspNetCore.Http;
 
@@ -18,6 +20,13 @@ internal sealed class TokenAuth(WebTokenStore tokens, TimeProvider time, Action<
 
     /// <inheritdoc/>
     public string Help => "A valid sign-in token is required. To create one, run 'ha token add NAME --role viewer' as root on the host that serves this web UI.";
+
+    /// <inheritdoc/>
+    public string Rejection => "This token is not valid. It is mistyped, has expired or was revoked.";
+
+    /// <inheritdoc/>
+    // The token outlives a restart of the daemon, and only admins can read its hash.
+    public byte[] DraftKeyOf(WebUser user) => HMACSHA256.HashData(Encoding.UTF8.GetBytes(user.TokenHash), "draft"u8);
 
     /// <inheritdoc/>
     // Accept any Host header: a host can have many names, and the browser checks the name against the certificate.

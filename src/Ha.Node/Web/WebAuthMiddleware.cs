@@ -20,6 +20,11 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
     /// which this server never approves.</summary>
     public const string CsrfHeader = "X-Ha-Page";
 
+    /// <summary>The header with which a page names the session that it was loaded for. All tabs of a browser share the
+    /// cookie, so a page would otherwise act as whoever signed in last.</summary>
+    public const string SessionHeader = "X-Ha-Session";
+
+    private const string DraftKeyHeader = "X-Ha-Draft-Key";
     private const string SessionPath = "/session";
 
     // The Content Security Policy: same-origin resources only, no inline scripts or styles, and no strings assigned as
@@ -89,14 +94,27 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         && (request.Headers.Origin.Count == 0 || request.Headers.Origin == $"{request.Scheme}://{request.Host}")
         && request.Headers["Sec-Fetch-Site"].ToString() is "" or "same-origin";
 
-    private async Task AuthorizeAndForward(HttpContext context, RequestDelegate next)
+    // Returns null if the cookie names no valid session, or another one than the page does.
+    private WebSessions.Session? SessionOf(HttpRequest request)
     {
-        var id = context.Request.Cookies[authenticator.Cookie];
+        var id = request.Cookies[authenticator.Cookie];
         if (_sessions.Find(id) is not { } session || !authenticator.IsStillAuthorized(session.User))
         {
             _sessions.End(id);
-            await ApiServer.Refuse(
-                context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, authenticator.Help);
+            return null;
+        }
+
+        return request.Headers[SessionHeader] is { Count: > 0 } tag && tag != session.Tag ? null : session;
+    }
+
+    private static Task RefuseUser(HttpContext context, string text) =>
+        ApiServer.Refuse(context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, text);
+
+    private async Task AuthorizeAndForward(HttpContext context, RequestDelegate next)
+    {
+        if (SessionOf(context.Request) is not { } session)
+        {
+            await RefuseUser(context, authenticator.Help);
             return;
         }
 
@@ -126,17 +144,40 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
             return SignIn(context);
         }
 
+        if (HttpMethods.IsGet(context.Request.Method))
+        {
+            return DescribeSession(context);
+        }
+
         if (HttpMethods.IsDelete(context.Request.Method))
         {
-            _sessions.End(context.Request.Cookies[authenticator.Cookie]);
-            context.Response.Cookies.Delete(authenticator.Cookie, CookieFor(context.Request));
+            if (SessionOf(context.Request) is not null)
+            {
+                _sessions.End(context.Request.Cookies[authenticator.Cookie]);
+                context.Response.Cookies.Delete(authenticator.Cookie, CookieFor(context.Request));
+            }
+
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return Task.CompletedTask;
         }
 
         return ApiServer.Refuse(
             context, StatusCodes.Status405MethodNotAllowed, ExitCode.Usage,
-            $"{SessionPath} accepts only POST with a token (to sign in) and DELETE (to sign out).");
+            $"{SessionPath} accepts only GET, POST with a token (to sign in) and DELETE (to sign out).");
+    }
+
+    // The values are in headers, because bodies are compressed and must therefore hold no key.
+    private Task DescribeSession(HttpContext context)
+    {
+        if (SessionOf(context.Request) is not { } session)
+        {
+            return RefuseUser(context, authenticator.Help);
+        }
+
+        context.Response.Headers[SessionHeader] = session.Tag;
+        context.Response.Headers[DraftKeyHeader] = Convert.ToBase64String(authenticator.DraftKeyOf(session.User));
+        context.Response.StatusCode = StatusCodes.Status204NoContent;
+        return Task.CompletedTask;
     }
 
     private async Task SignIn(HttpContext context)
@@ -150,6 +191,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         var credential = await reader.ReadToEndAsync(context.RequestAborted);
         if (authenticator.Authenticate(credential) is { } user)
         {
+            _sessions.End(context.Request.Cookies[authenticator.Cookie]);
             context.Response.Cookies.Append(authenticator.Cookie, _sessions.Begin(user), CookieFor(context.Request));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return;
@@ -175,7 +217,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
             _failedSignIns.Release();
         }
 
-        await ApiServer.Refuse(context, StatusCodes.Status401Unauthorized, ExitCode.NotPermitted, authenticator.Help);
+        await RefuseUser(context, authenticator.Rejection);
     }
 
     private static CookieOptions CookieFor(HttpRequest request) => new()
@@ -184,7 +226,8 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
         SameSite = SameSiteMode.Strict,
         Secure = request.IsHttps,
         Path = "/",
-        MaxAge = WebLimits.IdleTimeout,
+        // The server ends a session that is idle. The cookie must not end one that is in use.
+        MaxAge = TimeSpan.FromDays(365),
     };
 
     // The API reads the caller's identity from the connection items. Replace them, so that the identity is the

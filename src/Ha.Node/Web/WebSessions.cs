@@ -76,6 +76,9 @@ internal sealed class WebSessions(TimeProvider time)
         /// <summary>The signed-in user.</summary>
         public WebUser User => user;
 
+        /// <summary>Names the session to its pages, which cannot read the cookie. It grants no access.</summary>
+        public string Tag { get; } = RandomNumberGenerator.GetHexString(32);
+
         /// <summary>The monotonic timestamp of the last use.</summary>
         public long UsedAt { get; set; }
 

@@ -1,12 +1,13 @@
 // A change, tried before it is made: what the cluster would do, then the button.
 
 import { fill, h, icon } from './dom.js';
-import { ask, follow, Refusal, status } from './node.js';
+import { ask, follow, status } from './node.js';
 import { list } from './words.js';
 import { canTry, code } from './command.js';
-import { done, lacks, plan } from './outcome.js';
+import { lacks, plan } from './outcome.js';
 import { ClusterFile } from './file.js';
 import { ProcedureForm } from './procedures.js';
+import { Result } from './result.js';
 
 // What can be asked for, whom it is about, and what it means.
 const acts = [
@@ -23,15 +24,16 @@ const acts = [
   { verb: 'node confirm-off', of: 'node', text: 'Confirm that a node is powered off' },
   { verb: 'pause', text: 'Enter maintenance mode (whole cluster)' },
   { verb: 'resume', text: 'Leave maintenance mode (whole cluster)' },
+  { verb: '', text: 'The command below', hidden: true },
 ];
 
-const act = h('select', { id: 'act' }, acts.map((one, index) => h('option', { value: String(index) }, one.text)));
+const act = h('select', { id: 'act' }, acts.map((one, index) => h('option', { value: String(index), hidden: one.hidden, disabled: one.hidden }, one.text)));
 const whom = h('input', { id: 'whom', list: 'names', autocomplete: 'off', spellcheck: 'false', required: true });
 const to = h('select', { id: 'to' });
 const reason = h('input', { id: 'reason', autocomplete: 'off', maxlength: '200', placeholder: 'optional; recorded in the events' });
 const names = h('datalist', { id: 'names' });
 const line = h('p', { class: 'line' });
-const tried = h('div', { class: 'tried', 'aria-live': 'polite' });
+const tried = new Result('tried');
 const whomLabel = h('label', { for: 'whom' }, 'Resource');
 const form = h('form', { class: 'fields' },
   h('div', {}, h('label', { for: 'act' }, 'Action'), act), h('div', {}, whomLabel, whom, names),
@@ -39,15 +41,16 @@ const form = h('form', { class: 'fields' },
   h('button', { type: 'submit' }, 'Preview'));
 const file = new ClusterFile();
 const procedures = new ProcedureForm();
-const screen = h('div', { class: 'screen' },
+export const screen = h('div', { class: 'screen' },
   h('h1', {}, 'Change the cluster'),
   h('p', { class: 'lead' }, 'Each change is previewed first. Nothing changes until you confirm it.'),
-  h('section', { 'aria-label': 'Action and preview' }, form, line, tried), file.element, procedures.element);
+  h('section', { 'aria-label': 'Action and preview' }, form, line, tried.element), file.element, procedures.element);
 
 let given = null;
 
-act.addEventListener('change', () => { given = null; arrange(); whom.value = ''; clear(); });
-[whom, to, reason].forEach(field => field.addEventListener('input', () => { given = null; clear(); }));
+act.addEventListener('change', () => { given = null; arrange(); forget(); clear(); });
+[whom, to].forEach(field => field.addEventListener('input', () => { given = null; clear(); }));
+reason.addEventListener('input', clear);
 form.addEventListener('submit', event => { event.preventDefault(); attempt(); });
 
 /** The screen. A place that is a command has it tried at once. */
@@ -56,15 +59,17 @@ export function open([command]) {
     names.dataset.follows = 'yes';
     follow(arrange);
     follow(latest => procedures.show(latest));
-    file.open();
+    follow(latest => file.show(latest));
   }
+  clear();
+  procedures.clear();
+  file.open();
   arrange();
   if (command?.startsWith('ha procedures cancel ')) {
     procedures.preview(command.slice('ha procedures '.length));
   } else if (command && canTry(command)) {
     take(command);
   }
-  return screen;
 }
 
 function everything(resources) {
@@ -73,20 +78,29 @@ function everything(resources) {
 
 function arrange() {
   const one = acts[Number(act.value)];
-  const all = one.of === 'node' ? status?.nodes.map(node => node.name) : everything(status?.resources ?? []).map(resource => resource.id);
+  const nodes = (status?.nodes ?? []).filter(node => !node.witness).map(node => node.name);
+  const all = one.of === 'node' ? nodes : everything(status?.resources ?? []).map(resource => resource.id);
   whom.parentElement.hidden = !one.of;
   whom.required = Boolean(one.of);
   to.parentElement.hidden = !one.to;
   whomLabel.textContent = one.of === 'node' ? 'Node' : 'Resource';
-  const options = (all ?? []).join('\n') + one.verb;
+  const options = [...all, ...nodes, one.verb].join('\n');
   if (names.dataset.shown !== options) {
     names.dataset.shown = options;
-    names.replaceChildren(...(all ?? []).map(value => h('option', { value })));
-    const chosen = to.value;
-    to.replaceChildren(h('option', { value: '' }, 'any suitable node'),
-      ...(status?.nodes ?? []).map(node => h('option', { value: node.name }, node.name)));
-    to.value = chosen;
+    names.replaceChildren(...all.map(value => h('option', { value })));
+    target(to.value, nodes);
   }
+}
+
+// The chosen node stays in the list, even before the first status.
+function target(chosen, nodes = [...to.options].map(option => option.value)) {
+  to.replaceChildren(...[...new Set(['', ...nodes, chosen])].map(value => h('option', { value }, value || 'any suitable node')));
+  to.value = chosen;
+}
+
+// What was typed for one command does not belong to the next.
+function forget() {
+  whom.value = reason.value = to.value = '';
 }
 
 // A command of `ha status` or `ha why`: what the fields can say goes there, and the rest stays as it is.
@@ -94,12 +108,11 @@ function take(command) {
   const words = command.split(' ').slice(1);
   const index = acts.findLastIndex(one => `${words.join(' ')} `.startsWith(`${one.verb} `) && (!one.flag || words.includes(one.flag)));
   given = words;
-  if (index >= 0) {
-    act.value = String(index);
-    arrange();
-    whom.value = words[acts[index].verb.split(' ').length] ?? '';
-    to.value = words[words.indexOf('--to') + 1] ?? '';
-  }
+  act.value = String(index >= 0 ? index : acts.length - 1);
+  forget();
+  arrange();
+  whom.value = index >= 0 ? words[acts[index].verb.split(' ').length] ?? '' : '';
+  target(words.includes('--to') ? words[words.indexOf('--to') + 1] ?? '' : '');
   attempt();
 }
 
@@ -115,18 +128,13 @@ const quoted = word => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceA
 
 function clear() {
   fill(line);
-  fill(tried);
+  tried.clear();
 }
 
-async function attempt() {
+function attempt() {
   const wanted = words();
   fill(line, code(`ha ${wanted.map(quoted).join(' ')}`));
-  fill(tried, h('p', { class: 'soft' }, 'Calculating the preview ...'));
-  try {
-    show(wanted, await send([...wanted, '--dry-run']));
-  } catch (error) {
-    fill(tried, h('p', { class: 'well bad' }, icon('cross'), error.message));
-  }
+  tried.preview(async () => offer(wanted, await send([...wanted, '--dry-run'])));
 }
 
 const send = all => ask('/v1/act', { method: 'POST', body: JSON.stringify(all) });
@@ -141,7 +149,7 @@ function riskOf(verb, node) {
   } : null;
 }
 
-function show(wanted, reply) {
+function offer(wanted, reply) {
   const others = reply.disturbed ?? [];
   const role = ['pause', 'resume'].includes(wanted[0]) || ['maintenance', 'fence'].includes(wanted[1]) ? 'admin' : 'operator';
   const sure = h('input', { type: 'checkbox', id: 'sure' });
@@ -150,23 +158,18 @@ function show(wanted, reply) {
   const needsWord = others.length > 0 || reply.doubt || risk || reply.actions.some(action => action.startsWith('fence '));
   button.disabled = Boolean(needsWord);
   sure.addEventListener('change', () => { button.disabled = !sure.checked; });
-  button.addEventListener('click', () => carryOut(needsWord ? [...wanted, '--yes'] : wanted, button));
-  fill(tried, plan(reply),
+  button.addEventListener('click', () => carryOut(needsWord ? [...wanted, '--yes'] : wanted));
+  return [plan(reply),
     risk && h('p', { class: 'well bad' }, icon('alert'), risk.warning),
     reply.doubt && h('p', { class: 'well warn' }, icon('alert'), reply.doubt),
     others.length > 0 && h('p', { class: 'well warn' }, icon('alert'), `This also stops or moves ${list(others, 8)}.`),
-    lacks(role) ?? h('p', { class: 'do' }, needsWord && h('label', {}, sure, ` ${risk?.consent ?? 'I accept these effects'}`), button));
+    lacks(role) ?? h('p', { class: 'do' }, needsWord && h('label', {}, sure, ` ${risk?.consent ?? 'I accept these effects'}`), button)];
 }
 
-async function carryOut(wanted, button) {
-  button.disabled = true;
+async function carryOut(wanted) {
+  const because = reason.value;
   fill(line, code(`ha ${wanted.map(quoted).join(' ')}`));
-  try {
-    const reply = await send(wanted);
-    fill(tried, done(reply));
-  } catch (error) {
-    button.disabled = false;
-    tried.append(h('p', { class: 'well bad' }, icon('cross'), error instanceof Refusal ? error.message
-      : 'The connection was lost before the daemon responded, so the change may or may not take effect. Check the status.'));
+  if (await tried.submit(() => send(wanted)) && reason.value === because) {
+    reason.value = '';
   }
 }

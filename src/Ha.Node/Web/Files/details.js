@@ -23,7 +23,10 @@ export function actions(name) {
   );
 }
 
-function nodeActions({ name, state }) {
+function nodeActions({ name, state, witness }) {
+  if (witness) {
+    return [];
+  }
   if (['unclean', 'unseen', 'offline'].includes(state)) {
     return [
       state !== 'offline' && ['Confirm powered off', `node confirm-off ${name}`],
@@ -90,6 +93,7 @@ function ofResource(reply) {
 }
 
 function ofNode(reply) {
+  const witness = findNode(reply.name)?.witness;
   const running = allResources(status.resources)
     .filter((resource) => resource.members.length === 0 && resource.on.includes(reply.name))
     .map((resource) => resource.id);
@@ -98,8 +102,8 @@ function ofNode(reply) {
       reply.addresses.length > 0 && ['Addresses', reply.addresses.join(', ')],
       ['Version', reply.version || 'unknown'],
       ['Votes', String(reply.votes)],
-      ['Fence devices', reply.fencing.map((devices) => devices.join(' and ')).join(', then ') || 'none'],
-      ['Resources', running.join(', ') || 'none'],
+      !witness && ['Fence devices', reply.fencing.map((devices) => devices.join(' and ')).join(', then ') || 'none'],
+      !witness && ['Resources', running.join(', ') || 'none'],
     ]),
     section('Attributes', reply.attributes.map(setting)),
   ];

@@ -54,10 +54,15 @@ export function icon(name) {
   return svg;
 }
 
-/** Replaces what is in an element, and keeps the focus where its like still is. */
+/** Replaces what is in an element. Keeps the focus, and what is folded or unfolded, where its like still is. */
 export function fill(element, ...children) {
   const key = element.contains(document.activeElement) ? document.activeElement.dataset.key : undefined;
+  const summaries = () => [...element.querySelectorAll('summary[data-key]')];
+  const folds = new Map(summaries().map(summary => [summary.dataset.key, summary.parentElement.open]));
   element.replaceChildren(...children.flat().filter(Boolean));
+  for (const { dataset, parentElement } of summaries()) {
+    parentElement.open = folds.get(dataset.key) ?? parentElement.open;
+  }
   if (key) {
     [...element.querySelectorAll('[data-key]')].find(like => like.dataset.key === key)?.focus({ preventScroll: true });
   }

@@ -2,7 +2,7 @@
 
 import { fill, h, icon } from './dom.js';
 import { timelines } from './incidents.js';
-import { ask, follow } from './node.js';
+import { ask, oneAtATime } from './node.js';
 import { clock, count, day, ofEvent, span } from './words.js';
 import { Replay } from './replay.js';
 
@@ -16,7 +16,7 @@ const period = h('select', { id: 'period' }, periods.map(([value, name]) => h('o
 const search = h('input', { type: 'search', id: 'find', placeholder: 'text, name or user', autocomplete: 'off', spellcheck: 'false' });
 const stories = h('div', { class: 'stories' });
 const replay = new Replay();
-const screen = h('div', { class: 'screen' },
+export const screen = h('div', { class: 'screen' },
   h('div', { class: 'bar' }, h('h1', {}, 'Events'),
     h('label', { class: 'search' }, h('span', {}, 'Find'), search), h('label', {}, h('span', {}, 'Period'), period)),
   replay.element, stories);
@@ -26,51 +26,44 @@ let incidents = [];
 let trouble = '';
 let last = 0;
 let shown = mostShown;
-let isReading = false;
+let readPeriod = '';
+let failure = '';
 
 period.value = '86400000';
-period.addEventListener('change', () => read(true));
+period.addEventListener('change', () => update());
 search.addEventListener('input', show);
+
+/** Reads the events that are new, or all of another period. */
+export const update = oneAtATime(read);
 
 /** The screen. A place of two moments plays what was between them. */
 export async function open([from, to]) {
-  if (last === 0) {
-    await read(true);
-    follow(() => screen.isConnected && read(false));
-  } else {
-    read(false);
-  }
+  await update();
   if (from && to) {
     replay.open(events.filter(item => Date.parse(item.at) >= Number(from) && Date.parse(item.at) <= Number(to)));
   } else {
     replay.close();
   }
-  return screen;
 }
 
-async function read(isNew) {
-  if (isReading && !isNew) {
-    return;
-  }
-  isReading = true;
+async function read() {
+  const [since, isNew, hadFailed] = [period.value, period.value !== readPeriod, failure !== ''];
   try {
-    const reply = await ask(isNew ? `/v1/events?sinceMs=${period.value}` : `/v1/events?after=${last}`);
+    const reply = await ask(isNew ? `/v1/events?sinceMs=${since}` : `/v1/events?after=${last}`);
     // Older releases recorded membership events in another wording.
     const arrived = reply.events.filter(item => !item.text.startsWith('Membership unchanged: ')).map(item =>
       ({ ...item, text: item.text.replace(/^epoch \d+: (.*); coordinator (\S+)$/, 'Membership changed: $1 (coordinator $2)') }));
-    events = isNew ? arrived : [...events, ...arrived];
-    trouble = reply.trouble ?? '';
-    last = Math.max(last, reply.last);
     if (isNew || arrived.some(item => item.code)) {
-      incidents = (await ask(`/v1/events?incidents=true&sinceMs=${period.value}`)).incidents ?? [];
+      incidents = (await ask(`/v1/events?incidents=true&sinceMs=${since}`)).incidents ?? [];
     }
-    if (isNew || reply.events.length > 0) {
+    events = isNew ? arrived : [...events, ...arrived];
+    [trouble, last, readPeriod, failure] = [reply.trouble ?? '', Math.max(last, reply.last), since, ''];
+    if (isNew || hadFailed || reply.events.length > 0) {
       show();
     }
   } catch (error) {
-    fill(stories, h('p', { class: 'well bad' }, error.message));
-  } finally {
-    isReading = false;
+    failure = error.message;
+    show();
   }
 }
 
@@ -111,8 +104,9 @@ function show() {
     !text || `${item.text} ${item.kind} ${item.node} ${item.resource} ${item.who}`.toLowerCase().includes(text));
   const all = together(wanted);
   fill(stories,
+    failure && h('p', { class: 'well bad' }, `New events may be missing. ${failure}`),
     trouble && h('p', { class: 'well warn' }, `Older events may be missing: ${trouble}`),
-    all.length === 0 && h('p', { class: 'well' }, text ? `No event in this period matches "${text}".`
+    all.length === 0 && !failure && h('p', { class: 'well' }, text ? `No event in this period matches "${text}".`
       : `No events in the ${period.selectedOptions[0].textContent}.`),
     !text && timelines(incidents),
     all.slice(0, shown).map(story),
@@ -122,7 +116,11 @@ function show() {
 }
 
 // What was planned and then done is one thing for whoever reads it.
-const told = all => all.filter(item => item.kind !== 'plan' || !all.some(other => other.kind === 'op' && other.text.startsWith(`${item.text} `)));
+function told(all) {
+  const beginnings = new Set(all.filter(item => item.kind === 'op')
+    .flatMap(({ text }) => [...text.matchAll(/ /g)].map(space => text.slice(0, space.index))));
+  return all.filter(item => item.kind !== 'plan' || !beginnings.has(item.text));
+}
 
 // A failing fence device repeats the same events until it works. Each is shown once, with its count.
 function withoutRetries(all) {

@@ -2,8 +2,9 @@
 
 import { code } from './command.js';
 import { fill, h, icon } from './dom.js';
-import { ask, follow, status } from './node.js';
-import { done, lacks, plan } from './outcome.js';
+import { ask, oneAtATime, status } from './node.js';
+import { lacks, plan } from './outcome.js';
+import { failure, Result } from './result.js';
 import { clock, day, span } from './words.js';
 
 const fencingStates = {
@@ -15,7 +16,7 @@ const firstShown = 10;
 
 const fencing = h('div', {});
 const revisions = h('div', {});
-const screen = h(
+export const screen = h(
   'div',
   { class: 'screen' },
   h('h1', {}, 'History'),
@@ -27,20 +28,21 @@ const screen = h(
 const revisionElements = new Map();
 let listedRevision = null;
 let showsAllFencing = false;
-let isFollowing = false;
+const previews = [];
 
-/** Returns the screen, which then updates itself while it is visible. */
-export async function open() {
-  if (!isFollowing) {
-    isFollowing = true;
-    follow(() => screen.isConnected && refresh());
+/** Reads what has changed. */
+export const update = oneAtATime(() =>
+  Promise.all([showFencing(), listedRevision !== status?.revision && showRevisions()]),
+);
+
+/** Prepares the screen. */
+export function open() {
+  for (const preview of previews) {
+    preview.clear();
   }
-  await refresh();
-  return screen;
+  return update();
 }
 
-const refresh = () => Promise.all([showFencing(), listedRevision !== status?.revision && showRevisions()]);
-const failure = (error) => h('p', { class: 'well bad' }, icon('cross'), error.message);
 const time = (at) => h('time', { datetime: at }, [day(at), clock(at)].filter(Boolean).join(' '));
 
 async function showFencing() {
@@ -49,7 +51,7 @@ async function showFencing() {
     const shown = showsAllFencing ? records : records.slice(0, firstShown);
     const showAll = () => {
       showsAllFencing = true;
-      showFencing();
+      update();
     };
     fill(
       fencing,
@@ -108,7 +110,8 @@ function revisionElement(revision, current) {
 
 function createRevision({ revision, at, who, from, why }) {
   const changes = h('div', {});
-  const preview = h('div', { class: 'tried', 'aria-live': 'polite' });
+  const preview = new Result('tried');
+  previews.push(preview);
   const author = [who && `by ${who}`, from && `on ${from}`].filter(Boolean).join(' ');
   const element = h(
     'details',
@@ -127,7 +130,7 @@ function createRevision({ revision, at, who, from, why }) {
       { class: 'rollback', type: 'button', onclick: () => previewRollback(revision, preview) },
       `Preview rollback to revision ${revision}`,
     ),
-    preview,
+    preview.element,
   );
   element.addEventListener('toggle', () => element.open && showChanges(revision, changes));
   return element;
@@ -141,23 +144,14 @@ async function showChanges(revision, target) {
   }
 }
 
-async function previewRollback(revision, target) {
+function previewRollback(revision, result) {
   // The rollback is refused if the configuration changes after this preview.
   const path = `/v1/revisions/${revision}/rollback?expectRevision=${listedRevision}`;
   const button = h('button', { type: 'button', class: 'main', 'data-key': 'do' }, `Roll back to revision ${revision}`);
-  button.addEventListener('click', async () => {
-    button.disabled = true;
-    try {
-      fill(target, done(await ask(path, { method: 'POST' })));
-    } catch (error) {
-      button.disabled = false;
-      target.append(failure(error));
-    }
-  });
-  try {
-    const reply = await ask(`${path}&dryRun=true`, { method: 'POST' });
-    fill(target, code(`ha rollback ${revision}`), plan(reply), lacks('admin') ?? h('p', { class: 'do' }, button));
-  } catch (error) {
-    fill(target, failure(error));
-  }
+  button.addEventListener('click', () => result.submit(() => ask(path, { method: 'POST' })));
+  result.preview(async () => [
+    code(`ha rollback ${revision}`),
+    plan(await ask(`${path}&dryRun=true`, { method: 'POST' })),
+    lacks('admin') ?? h('p', { class: 'do' }, button),
+  ]);
 }

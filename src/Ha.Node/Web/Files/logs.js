@@ -9,6 +9,11 @@ import { clock } from './words.js';
  */
 let shown = null;
 
+/** Drops the loaded lines, which would be old when the panel is opened again. */
+export function forgetLogs() {
+  shown = null;
+}
+
 /**
  * Returns the section that loads a resource's journal, or nothing for a role that may not read it.
  * @param {string} name

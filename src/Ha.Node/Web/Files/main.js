@@ -1,22 +1,31 @@
 // Begins: signs in, chooses the screen that the address names, and keeps the cluster's state new.
 
-import { fill, h, icon } from './dom.js';
-import { ask, complain, greet, guest, heardAt, live, Refusal, status } from './node.js';
-import { clock, sentence } from './words.js';
+import { fill, h, icon, write } from './dom.js';
+import { showDoor } from './door.js';
+import { complain, doubt, follow, greet, guest, heardAt, live, status } from './node.js';
+import { end, hasEnded, resume, session, signIn, signOut } from './session.js';
+import { clock, day, sentence } from './words.js';
+import * as state from './state.js';
+import * as events from './events.js';
+import * as change from './change.js';
+import * as rehearsal from './rehearsal.js';
+import * as past from './history.js';
 
-// The other screens are fetched when somebody goes there.
+// All are loaded at once, because the node may be gone when somebody goes there. Each has an element `screen`,
+// `open(place)` and perhaps `update()`, which is called with each new status while the screen is chosen.
 const screens = [
-  { id: 'state', name: 'Status', load: () => import('./state.js') },
-  { id: 'events', name: 'Events', load: () => import('./events.js') },
-  { id: 'change', name: 'Change', load: () => import('./change.js') },
-  { id: 'rehearsal', name: 'Simulate', load: () => import('./rehearsal.js') },
-  { id: 'history', name: 'History', load: () => import('./history.js') },
+  { id: 'state', name: 'Status', ...state },
+  { id: 'events', name: 'Events', ...events },
+  { id: 'change', name: 'Change', ...change },
+  { id: 'rehearsal', name: 'Simulate', ...rehearsal },
+  { id: 'history', name: 'History', ...past },
 ];
 
 const main = document.getElementById('main');
-const news = document.getElementById('news');
 const menu = document.getElementById('screens');
-let hasBegun = false;
+const clusterName = document.getElementById('cluster');
+const keyOfLink = () => /^#key=(.+)$/.exec(location.hash)?.[1];
+let chosen = null;
 
 menu.append(...screens.map((screen, index) => h('a', {
   href: `#${screen.id}`, 'aria-keyshortcuts': String(index + 1), title: `Key ${index + 1}`,
@@ -32,50 +41,74 @@ async function show() {
       link.removeAttribute('aria-current');
     }
   }
-  const { open } = await screen.load();
-  const element = await open(rest.map(decodeURIComponent));
-  if (main.firstChild !== element) {
-    fill(main, element);
+  chosen = screen;
+  const opening = screen.open(rest.map(decodeURIComponent));
+  // What the screen had when it was left is shown only under the warning.
+  if (!doubt) {
+    await opening;
+  }
+  if (chosen === screen) {
+    display();
+  }
+}
+
+function display() {
+  if (main.firstChild !== chosen.screen) {
+    fill(main, chosen.screen);
     scrollTo(0, 0);
   }
 }
 
-function welcome() {
-  fill(document.getElementById('guest'), h('span', {}, `${guest.name}, ${guest.role}`),
-    h('button', { class: 'link', type: 'button', onclick: leave }, 'Sign out'));
-}
-
-async function leave() {
-  await ask('/session', { method: 'DELETE' }).catch(() => {});
-  location.reload();
-}
-
 async function begin() {
-  const key = /^#key=(.+)$/.exec(location.hash)?.[1];
+  const key = keyOfLink();
   if (key) {
     // It is good once, and has no business in the browser's memory.
     history.replaceState(null, '', '/');
-    await ask('/session', { method: 'POST', body: key }).catch(() => {});
+    await signIn(key).catch(() => {});
   }
   try {
-    await greet();
-  } catch (error) {
-    if (error.code === 401) {
+    const help = session ? '' : await resume();
+    if (help) {
+      tell('');
+      showDoor(main, help, begin);
       return;
     }
-    tell(error instanceof Refusal ? error.message : 'The ha daemon is not responding');
-    setTimeout(begin, 2000);
+    await greet();
+  } catch (error) {
+    tell(error.message);
+    setTimeout(() => hasEnded || begin(), 2000);
     return;
   }
-  tell('');
-  welcome();
-  document.body.classList.add('in');
-  if (!hasBegun) {
-    hasBegun = true;
-    addEventListener('hashchange', show);
+  if (!hasEnded) {
+    enter();
   }
-  await show();
+}
+
+// Runs once in a document. Before that, no address and no key leads to a screen.
+function enter() {
+  tell('');
+  fill(document.getElementById('guest'), h('span', {}, `${guest.name}, ${guest.role}`),
+    h('button', { class: 'link', type: 'button', onclick: signOut }, 'Sign out'));
+  document.body.classList.add('in');
+  addEventListener('hashchange', () => hasEnded || show());
+  document.addEventListener('keydown', press);
+  complain(text => {
+    tell(text);
+    entitle();
+    if (text) {
+      display();
+    }
+  });
+  follow(() => chosen.update?.());
+  show();
   live();
+}
+
+// A hidden tab gets no status, so its title names none.
+function entitle() {
+  const name = status ? status.cluster || 'cluster' : 'HaCluster';
+  write(clusterName, name);
+  document.title = document.hidden ? name : `${doubt ? 'UNKNOWN' : status.state} · ${name}`;
 }
 
 // Links to the nodes that were running at the last status. The daemon gives a witness no URL.
@@ -86,43 +119,18 @@ function otherNodes() {
   return links.flatMap((link, index) => [index === 0 ? ' Continue on another node: ' : ', ', link]);
 }
 
+// The side panel covers the page's warning, and so has its own.
 function tell(text) {
-  const since = heardAt > 0 ? ` The status below is from ${clock(heardAt)} and may be out of date.` : '';
-  news.classList.toggle('shown', text !== '');
-  main.classList.toggle('stale', text !== '');
-  fill(news, text !== '' && [icon('alert'), `${sentence(text, false)}${since}`, ...otherNodes()]);
-}
-
-function askForToken({ detail }) {
-  tell('');
-  document.body.classList.remove('in');
-  document.title = 'HaCluster';
-  const token = h('input', {
-    type: 'password', name: 'password', id: 'token', autocomplete: 'current-password', required: true, spellcheck: 'false',
-    'aria-describedby': 'token-help',
-  });
-  const said = h('p', { id: 'token-help', class: 'soft' }, sentence(detail));
-  const form = h('form', { class: 'door' }, h('h1', {}, 'Sign in'), h('label', { for: 'token' }, 'Token'), token,
-    h('button', { type: 'submit', class: 'main' }, 'Sign in'), said);
-  form.addEventListener('submit', async event => {
-    event.preventDefault();
-    said.textContent = 'Signing in ...';
-    try {
-      await ask('/session', { method: 'POST', body: token.value });
-      await begin();
-    } catch (error) {
-      said.textContent = sentence(error.message);
-      token.select();
-    }
-  });
-  if (!main.querySelector('.door')) {
-    fill(main, form);
-    token.focus();
+  const when = [day(heardAt), clock(heardAt)].filter(Boolean).join(' ');
+  const since = heardAt > 0 ? ` The status below is from ${when} and may be out of date.` : '';
+  document.body.classList.toggle('stale', text !== '');
+  for (const news of document.querySelectorAll('.news')) {
+    fill(news, text !== '' && [icon('alert'), `${sentence(text, false)}${since}`, ...otherNodes()]);
   }
 }
 
 // One key each; none where somebody types.
-document.addEventListener('keydown', event => {
+function press(event) {
   if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest('input:not([type=range]), textarea, select, dialog')) {
     return;
   }
@@ -133,8 +141,14 @@ document.addEventListener('keydown', event => {
     main.querySelector('input[type=search]')?.focus();
     event.preventDefault();
   }
+}
+
+// The address names the screen, so the link must not change it.
+document.querySelector('.skip').addEventListener('click', event => {
+  event.preventDefault();
+  main.focus();
 });
 
-addEventListener('stranger', askForToken);
-complain(tell);
+// A new link of `ha web` differs only after the #, so the browser would not load it.
+addEventListener('hashchange', () => keyOfLink() && end());
 begin();

@@ -127,7 +127,7 @@ export class Picture {
     const since = this.#since(resource);
     const key = JSON.stringify([
       resource.state, resource.on, resource.promotedOn, resource.cause, since, depth, isClosed, resource.members.length,
-      places.size, resource.stale, resource.down, resource.notReadyOn,
+      places.size, resource.on.map(node => places.get(node)), resource.stale, resource.down, resource.notReadyOn,
     ]);
     const known = this.#rows.get(id);
     if (known?.key === key) {

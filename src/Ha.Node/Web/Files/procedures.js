@@ -2,12 +2,13 @@
 
 import { fill, h, icon } from './dom.js';
 import { ask } from './node.js';
-import { done, lacks } from './outcome.js';
+import { lacks } from './outcome.js';
+import { Result } from './result.js';
 
 /** @typedef {{ key: string, state: string, text: string, startedBy: string }} Procedure */
 /** @typedef {{ resource: string, node: string, role: string }} Server */
 /** @typedef {{ id: string, kind: string, members: { id: string }[] }} Resource */
-/** @typedef {{ resources: Resource[], procedures?: Procedure[], databases?: Server[], nodes: { name: string }[], conditions: { code: string, subject: string }[] }} Status */
+/** @typedef {{ resources: Resource[], procedures?: Procedure[], databases?: Server[], nodes: { name: string, witness?: boolean }[], conditions: { code: string, subject: string }[] }} Status */
 /** @typedef {{ text: string, warning: string, needsYes: boolean, change: object }} Answer */
 
 /** @param {string} key */
@@ -35,12 +36,13 @@ export function showProcedures(section, status) {
 function choicesOf(status) {
   const databases = [...new Set((status.databases ?? []).map((server) => server.resource))];
   const nodes = status.nodes.map((node) => node.name);
+  const hosts = status.nodes.filter((node) => !node.witness).map((node) => node.name);
   const failed = status.conditions.filter((one) => one.code === 'procedure-failed').map((one) => one.subject);
   return [
     ...[...(status.procedures ?? []).map((one) => one.key), ...failed].map((key) => [`cancel ${key}`, `Cancel ${key}`]),
     ...databases.flatMap((id) => [
       [`start db-restart/${id}`, `Restart the servers of ${id} one at a time`],
-      ...nodes.map((node) => [`start db-reclone/${id}/${node}`, `Rebuild the replica of ${id} on ${node}`]),
+      ...hosts.map((node) => [`start db-reclone/${id}/${node}`, `Rebuild the replica of ${id} on ${node}`]),
     ]),
     ...status.resources
       .filter((one) => one.kind === 'clone' && !databases.includes(one.members[0].id))
@@ -52,7 +54,7 @@ function choicesOf(status) {
 
 export class ProcedureForm {
   #choice = /** @type {HTMLSelectElement} */ (h('select', { id: 'procedure', required: true }));
-  #result = h('div', { 'aria-live': 'polite' });
+  #result = new Result(null);
   #shown = '';
 
   constructor() {
@@ -62,8 +64,13 @@ export class ProcedureForm {
       event.preventDefault();
       this.preview(this.#choice.value);
     });
-    this.#choice.addEventListener('change', () => fill(this.#result));
-    this.element = h('section', {}, h('h2', {}, 'Long operations'), form, this.#result);
+    this.#choice.addEventListener('change', () => this.clear());
+    this.element = h('section', {}, h('h2', {}, 'Long operations'), form, this.#result.element);
+  }
+
+  /** Removes the last preview or outcome. */
+  clear() {
+    this.#result.clear();
   }
 
   /** @param {Status} status */
@@ -81,44 +88,39 @@ export class ProcedureForm {
   async preview(choice) {
     const [action, key] = choice.split(' ');
     this.#choice.value = choice;
-    const answer = await this.#send({ action, key, dryRun: true });
-    if (!answer) {
-      return;
-    }
+    await this.#result.preview(async () => this.#offer(action, key, await send({ action, key, dryRun: true })));
+    this.#result.element.scrollIntoView({ block: 'nearest' });
+  }
+
+  /**
+   * @param {string} action
+   * @param {string} key
+   * @param {Answer} answer
+   */
+  #offer(action, key, answer) {
     const sure = /** @type {HTMLInputElement} */ (h('input', { type: 'checkbox' }));
     const label = `${action === 'cancel' ? 'Cancel' : 'Start'} ${key}`;
-    const button = /** @type {HTMLButtonElement} */ (h('button', { type: 'button', class: 'main' }, label));
+    const button = /** @type {HTMLButtonElement} */ (h('button', { type: 'button', class: 'main', 'data-key': 'do' }, label));
     button.disabled = answer.needsYes;
     sure.addEventListener('change', () => {
       button.disabled = !sure.checked;
     });
-    button.addEventListener('click', async () => {
-      button.disabled = true;
-      const sent = await this.#send({ action, key, yes: sure.checked });
-      if (sent) {
-        fill(this.#result, done(sent.change));
-      }
-    });
+    button.addEventListener('click', () =>
+      this.#result.submit(async () => (await send({ action, key, yes: sure.checked })).change),
+    );
     const consent = answer.needsYes && h('label', {}, sure, ' I accept these effects');
-    fill(
-      this.#result,
+    return [
       h('p', {}, answer.text),
       answer.warning && h('p', { class: 'well warn' }, icon('alert'), answer.warning),
       lacks('admin') ?? h('p', { class: 'do' }, consent, button),
-    );
-    this.#result.scrollIntoView({ block: 'nearest' });
+    ];
   }
+}
 
-  /**
-   * @param {object} request
-   * @returns {Promise<Answer | null>} Null after an error has been shown.
-   */
-  async #send(request) {
-    try {
-      return await ask('/v1/procedures', { method: 'POST', body: JSON.stringify(request) });
-    } catch (error) {
-      fill(this.#result, h('p', { class: 'well bad' }, icon('cross'), /** @type {Error} */ (error).message));
-      return null;
-    }
-  }
+/**
+ * @param {object} request
+ * @returns {Promise<Answer>}
+ */
+function send(request) {
+  return ask('/v1/procedures', { method: 'POST', body: JSON.stringify(request) });
 }

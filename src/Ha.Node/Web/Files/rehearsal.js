@@ -1,25 +1,25 @@
 // What faults would do to this cluster: the report of `ha rehearse`, about the configuration that is current.
 
 import { fill, h, icon } from './dom.js';
-import { ask } from './node.js';
+import { ask, oneAtATime, status } from './node.js';
 import { count, list, sentence, span } from './words.js';
 import { lacks } from './outcome.js';
 
 const interval = 1500;
 const report = h('div', {});
 const begin = h('p', { class: 'do' });
-const screen = h('div', { class: 'screen' },
+export const screen = h('div', { class: 'screen' },
   h('h1', {}, 'Simulate failures'),
   h('p', { class: 'lead' }, 'Run hundreds of simulated failures against the current configuration, as "ha rehearse" does. The real cluster is not affected.'),
   begin, report);
 
 let timer = 0;
 
+/** Reads the state of the simulation. */
+export const update = oneAtATime(look);
+
 /** The screen. */
-export async function open() {
-  await look();
-  return screen;
-}
+export const open = update;
 
 async function look() {
   clearTimeout(timer);
@@ -40,7 +40,8 @@ async function start() {
 
 function show(state) {
   if (state.running) {
-    timer = setTimeout(look, interval);
+    clearTimeout(timer);
+    timer = setTimeout(update, interval);
     fill(begin);
     fill(report, h('p', { class: 'well', role: 'status' }, icon('gear'), 'The simulation is running at low priority. It takes about a minute.'));
     return;
@@ -48,6 +49,8 @@ function show(state) {
   fill(begin, lacks('operator')
     ?? h('button', { type: 'button', class: 'main', 'data-key': 'begin', onclick: start }, state.report ? 'Run the simulation again' : 'Run the simulation'));
   fill(report, state.trouble && h('p', { class: 'well bad' }, icon('cross'), state.trouble),
+    state.report && status && state.revision !== status.revision && h('p', { class: 'well warn' }, icon('alert'),
+      `This report is about revision ${state.revision}, but the cluster now has revision ${status.revision}.`),
     state.report && found(state.report, state.revision));
 }
 

@@ -1,7 +1,7 @@
 // The first screen: how the cluster is, what to do, and what runs where.
 
-import { fill, h, icon, write } from './dom.js';
-import { follow, heardAt } from './node.js';
+import { fill, h, icon } from './dom.js';
+import { complain, doubt, follow, heardAt } from './node.js';
 import { count, list, ofNode, verdicts } from './words.js';
 import { placeOf } from './command.js';
 import { problemCard, problemsOf } from './problems.js';
@@ -24,7 +24,7 @@ const nodes = h('ul', { class: 'nodes' });
 const picture = new Picture(name => why(name));
 const search = h('input', { type: 'search', id: 'search', placeholder: 'name, state or node', autocomplete: 'off', spellcheck: 'false' });
 const nodesTitle = h('h2', {}, 'Nodes');
-const screen = h('div', { class: 'screen' }, verdict, attention, procedures,
+export const screen = h('div', { class: 'screen' }, verdict, attention, procedures,
   h('section', {}, nodesTitle, nodes),
   h('section', {},
     h('div', { class: 'bar' }, h('h2', {}, 'Resources'), h('label', { class: 'search' }, h('span', {}, 'Find'), search)),
@@ -34,17 +34,19 @@ const screen = h('div', { class: 'screen' }, verdict, attention, procedures,
 let showsAll = false;
 let last = null;
 let shownAt = 0;
+let isFollowing = false;
 
 search.addEventListener('input', () => last && picture.filter(search.value));
 
 /** The screen; it follows the cluster from its first opening on. */
 export function open() {
-  if (!last) {
+  if (!isFollowing) {
+    isFollowing = true;
     fill(verdict, h('p', { class: 'soft' }, 'Loading ...'));
     follow(show);
-    setInterval(() => last && !document.hidden && picture.age((Date.now() - shownAt) / 1000), 1000);
+    complain(text => text && last && showVerdict(last));
+    setInterval(() => last && !doubt && picture.age((Date.now() - shownAt) / 1000), 1000);
   }
-  return screen;
 }
 
 function show(status) {
@@ -117,16 +119,16 @@ function sentence(status) {
 }
 
 function showVerdict(status) {
-  const look = verdicts[status.state] ?? verdicts.UNKNOWN;
+  const state = doubt ? 'UNKNOWN' : status.state;
+  const look = verdicts[state] ?? verdicts.UNKNOWN;
   const facts = [
     `${status.nodesOnline} of ${count(status.nodesTotal, 'node')}`, status.quorate ? 'quorate' : 'no quorum',
     status.fencingEnabled ? 'fencing on' : 'fencing off', `revision ${status.revision}`, status.transition,
   ];
   verdict.className = `verdict tone-${look.tone}`;
-  fill(verdict, h('h1', { id: 'verdict' }, icon(look.icon), status.state), h('p', { class: 'lead' }, sentence(status)),
-    h('p', { class: 'facts' }, facts.join(' · ')));
-  document.title = `${status.state} · ${status.cluster || 'cluster'}`;
-  write(document.getElementById('cluster'), status.cluster || 'cluster');
+  fill(verdict, h('h1', { id: 'verdict' }, icon(look.icon), state),
+    h('p', { class: 'lead' }, doubt ? `This page has no current status. The last one was ${status.state}.` : sentence(status)),
+    !doubt && h('p', { class: 'facts' }, facts.join(' · ')));
   verdict.dataset.heard = heardAt;
 }
 

@@ -1,35 +1,37 @@
 // Why something is as it is: what `ha why` says, beside the picture.
 
 import { fill, h } from './dom.js';
-import { ask, follow } from './node.js';
+import { ask, follow, oneAtATime } from './node.js';
 import { help } from './command.js';
 import { actions, details } from './details.js';
+import { forgetLogs } from './logs.js';
+import { Repeats } from './repeats.js';
 
-let dialog = null;
+const dialog = document.querySelector('dialog.why');
+const inside = dialog.querySelector('.inside');
+const refresh = oneAtATime(look);
 let asked = null;
+
+dialog.addEventListener('click', event => {
+  if (event.target === dialog || event.target.closest('a')) {
+    dialog.close();
+  }
+});
+addEventListener('hashchange', () => dialog.close());
 
 /** Opens the answer for a resource or a node; at a moment of the past where one is given, in milliseconds. */
 export function why(name, atMs) {
-  dialog ??= build();
+  if (!asked) {
+    // What is open is kept true while the cluster goes on.
+    follow(() => dialog.open && !asked.atMs && refresh());
+  }
   asked = { name, atMs };
-  fill(dialog.firstChild, heading(name), h('p', { class: 'soft' }, 'Loading ...'));
+  forgetLogs();
+  fill(inside, heading(name), h('p', { class: 'soft' }, 'Loading ...'));
   if (!dialog.open) {
     dialog.showModal();
   }
-  look();
-}
-
-function build() {
-  const made = h('dialog', { class: 'why', 'aria-labelledby': 'why-title' }, h('div', { class: 'inside' }));
-  made.addEventListener('click', event => {
-    if (event.target === made || event.target.closest('a')) {
-      made.close();
-    }
-  });
-  document.body.append(made);
-  // What is open is kept true while the cluster goes on.
-  follow(() => made.open && !asked.atMs && look());
-  return made;
+  refresh();
 }
 
 const heading = name => h('header', {},
@@ -47,7 +49,7 @@ async function look() {
     parts = [h('p', { class: 'well bad' }, error.message)];
   }
   if (asked.name === name && asked.atMs === atMs) {
-    fill(dialog.firstChild, heading(name), parts);
+    fill(inside, heading(name), parts);
   }
 }
 
@@ -56,19 +58,20 @@ function answer(reply, buttons, facts) {
   for (const cause of reply.causes.filter(one => one.text && !reply.answer.includes(one.text))) {
     causes.set(cause.text, [...causes.get(cause.text) ?? [], cause]);
   }
+  const repeats = new Repeats();
   return [
-    h('p', { class: 'answer' }, reply.answer),
-    causes.size > 0 && h('ul', { class: 'causes' }, [...causes].map(([text, all]) => h('li', {},
-      h('b', {}, text),
-      h('span', { class: 'soft' }, [...new Set([...all.map(cause => cause.node), ...all.map(cause => cause.source)])].filter(Boolean).join(' · '))))),
+    h('p', { class: 'answer' }, repeats.show(reply.answer)),
     reply.next.length > 0 && [h('h3', {}, 'What to do'), h('ul', { class: 'plain' }, reply.next.map(next =>
       h('li', {}, help(next))))],
     buttons,
+    causes.size > 0 && h('ul', { class: 'causes' }, [...causes].map(([text, all]) => h('li', {},
+      h('b', {}, repeats.show(text)),
+      h('span', { class: 'soft' }, [...new Set([...all.map(cause => cause.node), ...all.map(cause => cause.source)])].filter(Boolean).join(' · '))))),
     steps(reply.steps ?? []),
     facts,
-    scores(reply.scores),
+    scores(reply.scores, repeats),
     reply.history.length > 0 && [h('h3', {}, 'Recent events'), h('ol', { class: 'story' },
-      withoutRepeats(reply.history).map(line => h('li', {}, line)))],
+      withoutRepeats(reply.history).map(line => h('li', {}, repeats.shorten(line))))],
   ].flat();
 }
 
@@ -88,7 +91,7 @@ function steps(all) {
 }
 
 // A row for each thing that counts, a column for each node, as in the command line.
-function scores(all) {
+function scores(all, repeats) {
   if (all.length === 0) {
     return null;
   }
@@ -99,7 +102,7 @@ function scores(all) {
       h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Reason'),
         all.map(score => h('th', { scope: 'col', class: 'n' }, score.node)))),
       h('tbody', {}, [...rows].map(([id, row]) => h('tr', {},
-        h('th', { scope: 'row' }, row.text || row.code, row.source && h('small', {}, row.source)),
+        h('th', { scope: 'row' }, repeats.shorten(row.text || row.code), row.source && h('small', {}, row.source)),
         all.map(score => h('td', { class: 'n' }, score.parts.find(part => key(part) === id)?.score.replace('-INFINITY', '−∞') ?? '·'))))),
       h('tfoot', {}, h('tr', {}, h('th', { scope: 'row' }, 'Total'),
         all.map(score => h('td', { class: 'n' }, score.total.replace('-INFINITY', '−∞')))))))];
