@@ -11,7 +11,7 @@ namespace Ha.Lab.Tests;
 internal static class ReleasedBuild
 {
     /// <summary>The last release.</summary>
-    public const string Commit = "33feb6f";
+    public const string Commit = "156496b";
 
     public const string BeforeNodeKeys = "eee7e06";
 

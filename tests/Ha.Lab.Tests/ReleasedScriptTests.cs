@@ -38,6 +38,7 @@ public sealed class ReleasedScriptTests : IDisposable
     [InlineData("adef640", Engine.Embedded)]
     [InlineData("eee7e06", Engine.Embedded)]
     [InlineData("33feb6f", Engine.Embedded)]
+    [InlineData("156496b", Engine.Embedded)]
     public void A_script_for_a_release_keeps_working(string release, Engine engine)
     {
         var example = File.ReadAllText($"{Repository.Root}/deploy/lab/web.conf");
