@@ -24,6 +24,7 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
         var name = InstanceId.ResourceOf((string)context.Request.RouteValues["name"]!);
         var (only, count, isFailure) =
             (query.Text("node"), query.Number("lines") ?? LogsReply.DefaultLines, query.Flag("failure"));
+        var (since, until) = (query.Since("since"), query.Until("until"));
         if (query.Error.Length > 0 || count is < 1 or > LogsReply.MaxLines)
         {
             await ApiServer.Refuse(
@@ -43,11 +44,13 @@ internal sealed class ApiLogs(INodeGateway node, ApiChanges changes)
             .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(one => one.Id).Take(MaxMembers).ToList();
         var nodes = Witnesses.OtherNodes(cib.Configuration).Select(one => one.Name).Where(one => one == (only ?? one))
             .ToLookup(one => one == node.View.Self || node.View.LinkMembers.Contains(one));
+        string[] words = [$"{count}", .. ResourceJournal.PeriodOf(since, until)];
         var requests = isFailure ? OfLastFailure(cib, ids, nodes[true], count) : ids.Select(
-            id => new HostRequest(HostRequestKind.Logs) { Name = id, Words = [$"{count}"], Nodes = [.. nodes[true]] });
+            id => new HostRequest(HostRequestKind.Logs) { Name = id, Words = words, Nodes = [.. nodes[true]] });
         var answers = (await Task.WhenAll(requests.Select(request => Ask(context, request)))).SelectMany(all => all)
             .Concat(nodes[false].Select(one => new HostAnswer(one, HostAnswer.Unreachable))).ToList();
-        var lines = answers.SelectMany(ResourceJournal.LinesOf);
+        var lines = answers.SelectMany(ResourceJournal.LinesOf)
+            .Where(line => !(ReplyTime.Parse(line.At) < since || ReplyTime.Parse(line.At) > until));
         var reply = new LogsReply
         {
             Resource = name,

@@ -11,7 +11,7 @@ namespace Ha.Node.Hosts;
 
 /// <summary>Reads a resource's lines from this host's journal. They never enter the CIB, which viewers can
 /// read.</summary>
-internal static class ResourceJournal
+internal static partial class ResourceJournal
 {
     /// <summary>The argument of a request for only the service's own lines before its last failure.</summary>
     public const string OfFailure = "failure";
@@ -62,6 +62,11 @@ internal static class ResourceJournal
         ActivityChecks.LastFailure(cib.Status.Find(node)?.HistoryOf(id))?.LastChange,
         CheckRecord.Of(cib, id) is { } record && record.HasFailedOn(node) ? record.FailedAt : null,
     }.Max();
+
+    /// <summary>Returns the arguments of a request that limit it to the whole seconds around a period.</summary>
+    public static IEnumerable<string> PeriodOf(DateTimeOffset? since, DateTimeOffset? until) =>
+        new[] { ("since", since?.ToUnixTimeSeconds()), ("until", until?.ToUnixTimeSeconds() + 1) }
+            .Where(limit => limit.Item2 > 0).Select(limit => $"--{limit.Item1}=@{limit.Item2}");
 
     /// <summary>Parses an answer. The later lines of one message have no time of their own.</summary>
     public static IEnumerable<LogLine> LinesOf(HostAnswer answer)
@@ -129,7 +134,8 @@ internal static class ResourceJournal
         string[] OfDaemon(string pattern) => [$"--unit={UnitDropIn.OwnUnit}", $@"--grep=\s{Regex.Escape(primitive.Id)}{pattern}"];
         if (!request.Words.Contains(OfFailure))
         {
-            return [.. common, .. unit is null ? OfDaemon(@"[\s:,._]") : [$"--unit={unit}"]];
+            var period = request.Words.Where(word => PeriodLimit().IsMatch(word));
+            return [.. common, .. period, .. unit is null ? OfDaemon(@"[\s:,._]") : [$"--unit={unit}"]];
         }
 
         // The failure's time and the offset are both rounded.
@@ -166,4 +172,7 @@ internal static class ResourceJournal
     private static double? SecondsOf(string line) =>
         double.TryParse(line.Split(' ', 2)[0], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var at)
             && at is >= 0 and < uint.MaxValue ? at : null;
+
+    [GeneratedRegex(@"\A--(since|until)=@[0-9]{1,11}\z")]
+    private static partial Regex PeriodLimit();
 }

@@ -37,6 +37,9 @@ public sealed class EventCommandTests : IAsyncLifetime
     [InlineData("--node n2 --kind op", "3 4")]
     [InlineData("--since 3h", "3 4")]
     [InlineData("--since 1h", "4")]
+    [InlineData("--since yesterday", "3 4")]
+    [InlineData("--since -1Hour", "4")]
+    [InlineData("--since 2024-01-01T16:00", "1 2 3 4")]
     [InlineData("--kind fence", "")]
     public async Task What_happened_before_the_program_began_is_there_too(string options, string expected)
     {
@@ -69,6 +72,11 @@ public sealed class EventCommandTests : IAsyncLifetime
         Assert.Equal(
             "2024-02-29 23:59:58.007Z  config   ana moves b\n00:00:00.007  op       b is new\n",
             EventsText.Of(new EventsReply { Events = events, Last = 2 }, withCause: false, s_before.AddMinutes(5)));
+        Assert.Equal(
+            "08:59:58.007  config   ana moves b\n09:00:00.007  op       b is new\n",
+            EventsText.Of(
+                new EventsReply { Events = events, Last = 2 }, withCause: false, s_before.AddMinutes(5),
+                TimeZoneInfo.FindSystemTimeZoneById("Asia/Tokyo")));
     }
 
     [Fact]

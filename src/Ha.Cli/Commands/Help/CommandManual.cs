@@ -145,7 +145,7 @@ internal static class CommandManual
             ("List the records", "ha records list")),
         new("events", Inspect, """
             Shows configuration changes, resource operations, fencing and membership changes, oldest first. Times are in
-            UTC.
+            this host's time zone.
             """,
             ("Show the events of the last hour", "ha events --since 1h"),
             ("Follow the events of one resource", "ha events --follow --resource web")),

@@ -3,6 +3,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Checks;
+using Ha.Policy;
 
 namespace Ha.Cli.Commands.Queries;
 
@@ -22,13 +23,16 @@ internal static class LogsCommand
         {
             Description = $"Show this many lines, at most {LogsReply.MaxLines} (default: {LogsReply.DefaultLines})",
         };
-        var command = new Command("logs", "Show a resource's journal, from all nodes that have run it") { name, node, lines };
+        var since = new PastTimeOption("--since", $"Show only lines from this time on, such as {TimeText.PastForms}", TimeText.Since);
+        var until = new PastTimeOption("--until", "Show only lines up to this time", TimeText.Until);
+        var command = new Command("logs", "Show a resource's journal, from all nodes that have run it") { name, node, lines, since, until };
         command.SetAction(async (parsed, cancel) =>
         {
             var call = CommandRoot.InvocationOf(parsed);
             using var client = call.ConnectForWait();
             var path = $"v1/logs/{Uri.EscapeDataString(parsed.GetRequiredValue(name))}?lines={parsed.GetValue(lines) ?? LogsReply.DefaultLines}"
-                + (parsed.GetValue(node) is { } only ? $"&node={Uri.EscapeDataString(only)}" : "");
+                + (parsed.GetValue(node) is { } only ? $"&node={Uri.EscapeDataString(only)}" : "")
+                + since.AsQuery(parsed) + until.AsQuery(parsed);
             var (reply, error) = await client.Get(path, ReplyJson.Default.LogsReply, cancel);
             if (reply is null)
             {

@@ -8,6 +8,8 @@ using Ha.Api.Views;
 using Ha.Cli.Text;
 using Ha.Health.Records;
 using Ha.Hocon;
+using Ha.InformationBase.Model;
+using Ha.Policy;
 
 namespace Ha.Cli.Commands.Queries;
 
@@ -144,7 +146,7 @@ internal static class QueryCommands
     private static Command Events()
     {
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new events, until Ctrl-C" };
-        var since = Arguments.DurationOption("--since", "Show only events that are at most this old, such as 30m", Arguments.MaxDays);
+        var since = new PastTimeOption("--since", $"Show only events from this time on, such as {TimeText.PastForms}", TimeText.Since);
         var node = Arguments.NameOption("--node", "Show only events about this node");
         var resource = Arguments.NameOption("--resource", "Show only events about this resource");
         var kind = new Option<string>("--kind")
@@ -171,7 +173,7 @@ internal static class QueryCommands
                 QueryParameter("node", parsed.GetValue(node)), QueryParameter("resource", parsed.GetValue(resource)),
                 QueryParameter("kind", parsed.GetValue(kind)), QueryParameter("transition", parsed.GetValue(transition)),
                 QueryParameter("incidents", parsed.GetValue(incidents) ? "true" : null),
-                QueryParameter("sinceMs", Arguments.Duration(parsed.GetValue(since)) is { } span ? Number(span) : null));
+                QueryParameter("sinceMs", TimeProvider.System.GetUtcNow() - since.In(parsed) is { } span ? Number(span) : null));
             long last = 0;
             var wait = false;
             do
@@ -203,7 +205,7 @@ internal static class QueryCommands
 
     private static void Show(Invocation call, EventsReply events, bool isFollowing, bool isFirst, bool withCause)
     {
-        var now = TimeProvider.System.GetUtcNow();
+        var (now, zone) = (TimeProvider.System.GetUtcNow(), ClusterTimeZone.ReadHostZone());
         if (events.Trouble is { } historyError && isFirst && !call.Json)
         {
             call.Note($"This list may lack older events: {historyError}");
@@ -211,11 +213,11 @@ internal static class QueryCommands
 
         if (!isFollowing)
         {
-            call.Print(events, ReplyJson.Default.EventsReply, reply => EventsText.Of(reply, withCause, now));
+            call.Print(events, ReplyJson.Default.EventsReply, reply => EventsText.Of(reply, withCause, now, zone));
         }
         else if (isFirst || events.Events.Count > 0)
         {
-            call.PrintNext(events, ReplyJson.Default.EventsReply, reply => EventsText.Of(reply, withCause, now));
+            call.PrintNext(events, ReplyJson.Default.EventsReply, reply => EventsText.Of(reply, withCause, now, zone));
         }
     }
 
@@ -223,7 +225,7 @@ internal static class QueryCommands
         value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
     private static string Number(TimeSpan span) =>
-        ((long)span.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+        Math.Max(0, (long)span.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
     private static Command Version()
     {

@@ -43,6 +43,8 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
             Query =
             [
                 new("node", "string", "Read only this node's journal"),
+                new("since", "string", "Only lines from this time on, written as for 'ha logs --since'"),
+                new("until", "string", "Only lines up to this time"),
                 new("lines", "integer", "The number of lines, at most 1000"),
                 new("failure", "boolean", "Return only the service's own lines before its last failure"),
             ],
