@@ -1,4 +1,3 @@
-using System.Text;
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Api;
@@ -6,6 +5,7 @@ using Ha.Api.CrmTools;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Health.Records;
+using Ha.Hocon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -138,7 +138,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
 
         configuration = EditedConfiguration.WithCibadminConstraints(node.View.Cib.Configuration, configuration);
         var change = Renames.WithOverrides(
-            node.View.Cib, new CibChange.SetConfiguration(configuration, Encoding.UTF8.GetString(body), expected, ""));
+            node.View.Cib, new CibChange.SetConfiguration(configuration, BomText.Of(body), expected, ""));
         if (await RemovesProtected(context, change))
         {
             return;

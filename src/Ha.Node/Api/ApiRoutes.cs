@@ -124,7 +124,7 @@ internal sealed class ApiRoutes
     private async Task Status(HttpContext context)
     {
         var query = new ApiQuery(context.Request.Query);
-        var (after, withUsage, at) = (query.Text("after"), query.Flag("usage"), query.Number("atMs"));
+        var (after, withUsage, at) = (query.Text("after"), query.Flag("usage"), query.Moment());
         if (query.Error.Length > 0)
         {
             await RefuseQuery(context, query.Error);
@@ -133,7 +133,7 @@ internal sealed class ApiRoutes
 
         if (at is { } moment)
         {
-            await PastStatus(context, DateTimeOffset.FromUnixTimeMilliseconds(moment));
+            await PastStatus(context, moment);
             return;
         }
 
@@ -168,8 +168,8 @@ internal sealed class ApiRoutes
         var (resource, wantsIncidents) = (query.Text("resource"), query.Flag("incidents"));
         var wanted = new EventFilter(
             query.Text("node"), wantsIncidents ? null : resource, query.Text("kind"), query.Text("transition"),
-            span is { } length ? DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds())
-                .AddMilliseconds(-length) : null);
+            query.Since("since")
+                ?? (span is { } length ? TimeProvider.System.GetUtcNow().AddMilliseconds(-length) : null));
         if (query.Error.Length > 0)
         {
             await RefuseQuery(context, query.Error);

@@ -64,6 +64,7 @@ public sealed class ApiTests : IAsyncLifetime
     [InlineData("GET", "/v1/events?wait=5", 400, 64, "The query parameter 'wait' must be true or false, not '5'.")]
     [InlineData("GET", "/v1/events?after=-1", 400, 64, "The query parameter 'after' must be an integer from 0 to 3162240000000, not '-1'.")]
     [InlineData("GET", "/v1/events?after=99999999999999999999", 400, 64, "The query parameter 'after' must be an integer")]
+    [InlineData("GET", "/v1/events?since=soon", 400, 64, "The query parameter 'since' must be a time in the past")]
     [InlineData("GET", "/v1/events?sinceMs=9223372036854775807", 400, 64, "The query parameter 'sinceMs' must be an integer")]
     [InlineData("GET", "/v1/settled?index=x", 400, 64, "The query parameter 'index' must be an integer")]
     public async Task A_request_that_makes_no_sense_is_answered_in_words(
@@ -106,6 +107,15 @@ public sealed class ApiTests : IAsyncLifetime
         using var response = await _http.PostAsync("/v1/change", new StringContent(body));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Empty(_node.Proposed);
+    }
+
+    [Fact]
+    public async Task A_file_in_UTF_16_is_stored_as_its_text()
+    {
+        var text = $"# Büro\n{TestNode.Configuration}";
+        using var response = await _http.PostAsync(
+            "/v1/configuration", new ByteArrayContent([0xff, 0xfe, .. Encoding.Unicode.GetBytes(text)]));
+        Assert.Equal((HttpStatusCode.OK, text), (response.StatusCode, _node.View.Cib.SourceText));
     }
 
     [Theory]

@@ -173,7 +173,7 @@ internal static class QueryCommands
                 QueryParameter("node", parsed.GetValue(node)), QueryParameter("resource", parsed.GetValue(resource)),
                 QueryParameter("kind", parsed.GetValue(kind)), QueryParameter("transition", parsed.GetValue(transition)),
                 QueryParameter("incidents", parsed.GetValue(incidents) ? "true" : null),
-                QueryParameter("sinceMs", TimeProvider.System.GetUtcNow() - since.In(parsed) is { } span ? Number(span) : null));
+                since.AsQuery(parsed));
             long last = 0;
             var wait = false;
             do
@@ -223,9 +223,6 @@ internal static class QueryCommands
 
     private static string QueryParameter(string name, string? value) =>
         value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
-
-    private static string Number(TimeSpan span) =>
-        Math.Max(0, (long)span.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
     private static Command Version()
     {

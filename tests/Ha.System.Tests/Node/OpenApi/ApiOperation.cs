@@ -7,6 +7,7 @@ namespace Ha.Tests.Node.OpenApi;
 internal sealed record ApiOperation(string Method, string Path, string Id, string Summary, params Type[] Replies)
 {
     private static readonly ApiParameter s_past = new("atMs", "integer", "Answer for this past time, in Unix milliseconds");
+    private static readonly ApiParameter s_at = new("at", "string", "Answer for this past time, written as for 'ha why --at'");
 
     private static readonly ApiParameter[] s_change =
     [
@@ -25,7 +26,7 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
             Query =
             [
                 new("after", "string", "Wait until the status differs from the reply that had this token"),
-                new("usage", "boolean", "Add the memory and CPU usage of this node's resources"), s_past,
+                new("usage", "boolean", "Add the memory and CPU usage of this node's resources"), s_past, s_at,
             ],
         },
         new("GET", "/v1/why/{name}", "explain", "Explain the state of a resource or node", typeof(WhyReply))
@@ -33,7 +34,7 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
             Query =
             [
                 new("on", "string", "Explain why the resource is or is not on this node"),
-                new("promoted", "boolean", "Explain the promoted role"), s_past,
+                new("promoted", "boolean", "Explain the promoted role"), s_past, s_at,
             ],
         },
         new("GET", "/v1/resources/{name}", "getResource", "Get the details of a resource", typeof(ResourceDetailsReply)),
@@ -55,6 +56,7 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
             [
                 new("after", "integer", "Continue from the field last of an earlier reply"),
                 new("wait", "boolean", "Wait for a new event"),
+                new("since", "string", "Only events from this time on, written as for 'ha events --since'"),
                 new("sinceMs", "integer", "Only events of this many milliseconds before now"),
                 new("incidents", "boolean", "Return the timeline of each outage instead of the events"),
                 new("node", "string", "Only events of this node"),

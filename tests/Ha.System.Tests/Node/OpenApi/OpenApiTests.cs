@@ -54,8 +54,8 @@ public sealed class OpenApiTests : IAsyncLifetime
     public void Every_query_parameter_that_the_server_reads_is_documented()
     {
         var read = Directory.GetFiles(Path.Combine(SourceTree.Root, "src/Ha.Node/Api"))
-            .SelectMany(file => Regex.Matches(File.ReadAllText(file), @"query\.(Text|Number|Flag)\(""(\w+)""\)"))
-            .Select(match => $"{match.Groups[2]} {match.Groups[1].Value switch { "Text" => "string", "Flag" => "boolean", _ => "integer" }}");
+            .SelectMany(file => Regex.Matches(File.ReadAllText(file), @"\b(Text|Number|Flag|Since|Until)\(""(\w+)""\)"))
+            .Select(match => $"{match.Groups[2]} {match.Groups[1].Value switch { "Number" => "integer", "Flag" => "boolean", _ => "string" }}");
         Assert.Equal(
             read.Distinct().Order(),
             ApiOperation.All.SelectMany(one => one.Query).Select(one => $"{one.Name} {one.Type}").Distinct().Order());
