@@ -84,7 +84,11 @@ internal sealed class ServerInspection(IDatabaseAdapter adapter, Func<Exception,
             : SettingDigests.Difference(
                 observed.Settings, _facts.OptionOfPrimary(DatabaseNames.Settings), _server.Parameters.LocalSettings);
         var hasLasted = _difference.Add(difference.Length > 0) >= s_differenceDelay;
-        return hasLasted ? observed.WithWarnings(difference) with { WhyUnready = difference } : observed;
+        var drift = new SettingDrift("", difference, CanRestore: false)
+        {
+            NeedsRestart = observed.RestartReason.Length > 0 || observed.Drifts.Any(other => other.NeedsRestart),
+        };
+        return hasLasted ? observed with { Drifts = observed.Drifts.Add(drift), WhyUnready = difference } : observed;
     }
 
     // An address that the database shares with another service may be meant only for that service.
