@@ -25,6 +25,9 @@ internal sealed partial class AgentStderr(AgentRequest request, Action<LogLevel,
     private string _error = "";
     private string _other = "";
 
+    /// <summary>True if the agent only checks its resource.</summary>
+    public bool IsOfMonitor => request.Action == OperationName.Monitor;
+
     /// <summary>Processes one line of standard error.</summary>
     /// <param name="isCut">True if the line was truncated.</param>
     public void OnLine(string line, bool isCut)

@@ -88,6 +88,15 @@ internal static class Cgroup
         return true;
     }
 
+    /// <summary>Moves the processes of a cgroup to its parent. Those in its descendants stay.</summary>
+    public static void MoveUp(string directory)
+    {
+        foreach (var line in Lines(Path.Combine(directory, "cgroup.procs")))
+        {
+            _ = KernelFile.TryWrite(Path.Combine(Path.GetDirectoryName(directory)!, "cgroup.procs"), line);
+        }
+    }
+
     /// <summary>True if the cgroup or one of its descendants contains a process. Zombies do not count.</summary>
     public static bool IsPopulated(string directory) =>
         Lines(Path.Combine(directory, "cgroup.events")).Contains("populated 1", StringComparer.Ordinal);

@@ -5,7 +5,8 @@ namespace Ha.Resources.Linux.Cgroups;
 /// <param name="hasGate">True if the agent must not start before it is in the cgroup.</param>
 /// <param name="enter">Moves a process into the cgroup and returns its directory, or empty if there is no
 /// cgroup.</param>
-internal sealed class OperationCgroup(bool hasGate, Func<int, string> enter)
+/// <param name="leave">Called with that directory when the agent has exited.</param>
+internal sealed class OperationCgroup(bool hasGate, Func<int, string> enter, Action<string>? leave = null)
 {
     private string _directory = "";
 
@@ -14,6 +15,9 @@ internal sealed class OperationCgroup(bool hasGate, Func<int, string> enter)
 
     /// <summary>Moves the agent's newly spawned process into the cgroup.</summary>
     public void Attach(int process) => _directory = enter(process);
+
+    /// <summary>Called when the agent has exited.</summary>
+    public void Leave() => leave?.Invoke(_directory);
 
     /// <summary>Kills all processes in the cgroup.</summary>
     public void Kill()

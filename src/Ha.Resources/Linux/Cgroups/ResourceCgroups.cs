@@ -20,6 +20,7 @@ public sealed class ResourceCgroups : IDisposable
     // operation left processes behind.
     private const int MaxOperations = 100;
 
+    private const int MaxShown = 10;
     private const string OperationPrefix = "operation-";
 
     /// <summary>How long an empty cgroup is kept after its resource has stopped. Removing and recreating one takes
@@ -87,7 +88,11 @@ public sealed class ResourceCgroups : IDisposable
     internal OperationCgroup Open(AgentRequest request)
     {
         var mayLeave = CgroupRules.MayLeaveProcesses(request.Action);
-        return new OperationCgroup(mayLeave && _own.Length > 0, process => Attach(request, process, mayLeave));
+
+        // What a monitor leaves behind joins the resource's processes, so that the next monitor reuses the cgroup.
+        return new OperationCgroup(
+            mayLeave && _own.Length > 0, process => Attach(request, process, mayLeave),
+            mayLeave ? null : Vacate);
     }
 
     /// <summary>Updates the process watch after an operation has ended. May block the calling thread briefly.</summary>
@@ -121,9 +126,15 @@ public sealed class ResourceCgroups : IDisposable
         }
 
         _watch.Unwatch(resource);
-        var hanging = PopulatedCgroupOf(resource) is { Length: > 0 } left ? Cgroup.Unkillable(left) : [];
+        var left = PopulatedCgroupOf(resource);
+        var hanging = left.Length > 0 ? Cgroup.Unkillable(left) : [];
         if (hanging.Count == 0)
         {
+            if (left.Length > 0 && request.Action == OperationName.Stop)
+            {
+                ReportLeftovers(resource, left);
+            }
+
             SweepLater(resource);
             return result;
         }
@@ -134,6 +145,33 @@ public sealed class ResourceCgroups : IDisposable
             ExitCode = 1,
             ExitReason = $"the resource's PID {CgroupRules.Show(hanging)} did not exit after SIGKILL. Such a process is stuck in the kernel and may still hold files or devices",
         };
+    }
+
+    // They are not killed, because an agent may start a process that other resources share, such as rpcbind.
+    private void ReportLeftovers(string resource, string group)
+    {
+        foreach (var inner in Cgroup.Children(group).Where(IsOfOperation).ToList())
+        {
+            Cgroup.MoveUp(inner);
+            Cgroup.Remove(inner);
+        }
+
+        if (Cgroup.Processes(group) is { Count: > 0 and var count } all)
+        {
+            Warn($"The agent of {resource} reported a successful stop, but left {count} {(count == 1 ? "process" : "processes")} running in the cgroup {Path.GetFileName(group)}: "
+                + $"PID {SafeText.Of(CgroupRules.Show(all.Take(MaxShown)))}{(count > MaxShown ? " and others" : "")}. End them if they belong to the service, and correct the agent.");
+        }
+    }
+
+    private static bool IsOfOperation(string group) =>
+        Path.GetFileName(group).StartsWith(OperationPrefix, StringComparison.Ordinal);
+
+    private void Vacate(string group)
+    {
+        if (IsOfOperation(group) && Path.GetDirectoryName(group) != _own)
+        {
+            Cgroup.MoveUp(group);
+        }
     }
 
     /// <summary>Returns the exit reason for an operation that timed out.</summary>
@@ -211,6 +249,13 @@ public sealed class ResourceCgroups : IDisposable
         }
 
         var resource = request.ResourceId;
+        if (mayLeave)
+        {
+            lock (_changing)
+            {
+                _stopped.Remove(resource);
+            }
+        }
 
         // If the resource is already running, use a child cgroup, so that killing a timed-out operation does not kill
         // the resource.
@@ -273,12 +318,17 @@ public sealed class ResourceCgroups : IDisposable
     {
         lock (_changing)
         {
-            foreach (var group in _stopped.Select(NonScopeCgroupOf).Where(group => !Cgroup.IsPopulated(group)))
+            foreach (var resource in _stopped.Where(one => !Cgroup.IsPopulated(NonScopeCgroupOf(one))).ToList())
             {
-                Cgroup.Remove(group);
+                Cgroup.Remove(NonScopeCgroupOf(resource));
+                _stopped.Remove(resource);
             }
 
-            _stopped.Clear();
+            // The others are removed once the processes that their stop left behind have exited.
+            if (_stopped.Count > 0)
+            {
+                _sweeper.Change(s_keptEmpty, Timeout.InfiniteTimeSpan);
+            }
         }
     }
 

@@ -78,8 +78,8 @@ internal static unsafe class ChildProcess
         {
             var gate = group is { NeedsBarrier: true } ? ExecBarrier.For(path, arguments, environment) : null;
             var error = Spawn(
-                gate?.Path ?? path, gate?.Arguments ?? arguments, environment, standardInput, output, errors,
-                out var pid);
+                gate?.Path ?? path, gate?.Arguments ?? arguments, environment,
+                (standardInput.ReadEnd, output.WriteEnd, errors.WriteEnd), out var pid);
             standardInput.CloseRead();
             output.CloseWrite();
             errors.CloseWrite();
@@ -92,7 +92,11 @@ internal static unsafe class ChildProcess
             ResetOomScore(pid);
             group?.Attach(pid);
             WriteInput(standardInput, gate is null ? input : ExecBarrier.ReleaseLine + input);
+
+            // An interrupted monitor does no harm, and monitors are too frequent for a second process each.
+            using var keeper = stderr is { IsOfMonitor: false } ? new OutputKeeper(output, errors) : null;
             var end = Watch(pid, output, errors, start, timeout, cancel, group);
+            group?.Leave();
             if (end.Unkillable.Length == 0)
             {
                 // A process that could not be killed stays in the journal, so that a restarted daemon finds it.
@@ -195,8 +199,8 @@ internal static unsafe class ChildProcess
         }
     }
 
-    // Reaps an unkillable child on a background thread if it eventually exits, so that it does not remain a zombie.
-    private static void ReapLater(int pid) => new Thread(() =>
+    /// <summary>Reaps a child on a background thread when it exits, so that it does not remain a zombie.</summary>
+    internal static void ReapLater(int pid) => new Thread(() =>
     {
         var end = default(NativeProcess.SignalInfo);
         _ = Libc.waitid(NativeProcess.ProcessByPid, (uint)pid, &end, NativeProcess.WaitExited);
@@ -247,9 +251,10 @@ internal static unsafe class ChildProcess
         pipe.CloseWrite();
     }
 
-    private static int Spawn(
-        string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment, Pipe input,
-        Pipe output, Pipe errors, out int pid)
+    /// <summary>Starts a program in its own process group, with the given standard streams. Returns errno.</summary>
+    internal static int Spawn(
+        string path, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> environment,
+        (int Input, int Output, int Errors) streams, out int pid)
     {
         var attributes = stackalloc byte[NativeProcess.OpaqueBytes];
         var actions = stackalloc byte[NativeProcess.OpaqueBytes];
@@ -265,9 +270,9 @@ internal static unsafe class ChildProcess
         _ = Libc.sigemptyset(signals);
         _ = Libc.posix_spawnattr_setsigmask(attributes, signals);
         _ = Libc.posix_spawn_file_actions_init(actions);
-        _ = Libc.posix_spawn_file_actions_adddup2(actions, input.ReadEnd, 0);
-        _ = Libc.posix_spawn_file_actions_adddup2(actions, output.WriteEnd, 1);
-        _ = Libc.posix_spawn_file_actions_adddup2(actions, errors.WriteEnd, 2);
+        _ = Libc.posix_spawn_file_actions_adddup2(actions, streams.Input, 0);
+        _ = Libc.posix_spawn_file_actions_adddup2(actions, streams.Output, 1);
+        _ = Libc.posix_spawn_file_actions_adddup2(actions, streams.Errors, 2);
         NativeProcess.CloseOtherDescriptors(actions);
         if (NativeProcess.CanSetDirectory)
         {

@@ -16,6 +16,7 @@ public sealed class ResourceCgroupsTests : IDisposable
 
     private readonly AgentFolder _folder = new();
     private readonly BlockingCollection<string> _happened = [];
+    private readonly ConcurrentQueue<string> _warnings = new();
     private readonly ResourceCgroups _groups;
     private readonly string _name = $"t{Environment.ProcessId}-{Guid()}";
 
@@ -127,6 +128,27 @@ public sealed class ResourceCgroupsTests : IDisposable
             $"The systemd scope ha-{_name}.scope was not created: cannot connect to systemd", Assert.Single(warnings));
     }
 
+    [Fact]
+    public async Task A_stop_names_the_processes_that_it_leaves_and_operations_leave_no_cgroups()
+    {
+        var pids = _folder.File("pids");
+        _folder.Ocf("leaky", $"[ $1 = stop ] && exit 0\nsleep 1000 > /dev/null 2>&1 &\necho $! >> {pids}\n");
+        foreach (var action in (string[])["start", "monitor", "monitor", "monitor"])
+        {
+            Assert.Equal(0, (await Run("leaky", action, s_patience)).ExitCode);
+        }
+
+        var left = await File.ReadAllLinesAsync(pids);
+        var group = Cgroup.DirectoryOf(left[0]);
+        var whileRunning = Cgroup.Children(group).Count();
+        var stop = await Run("leaky", "stop", s_patience);
+        var afterStop = Cgroup.Children(group).Count();
+        Array.ForEach(left, pid => Assert.Equal(0, Libc.kill(int.Parse(pid), NativeProcess.Kill)));
+        Assert.Equal((1, 0, 0), (whileRunning, stop.ExitCode, afterStop));
+        Assert.Contains("left 4 processes running", Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.Contains($"{left[2]} (sleep)", _warnings.Single(), StringComparison.Ordinal);
+    }
+
     private static string Guid() => Path.GetRandomFileName()[..8];
 
     private static int Number(string file) => int.Parse(File.ReadAllText(file));
@@ -134,7 +156,10 @@ public sealed class ResourceCgroupsTests : IDisposable
     private static void Kill(string file) =>
         Assert.Equal(0, Libc.kill(Number(file), NativeProcess.Kill));
 
-    private ResourceCgroups NewGroups() => new("n1", _folder.Path, _happened.Add, TimeProvider.System);
+    private ResourceCgroups NewGroups() => new("n1", _folder.Path, _happened.Add, TimeProvider.System)
+    {
+        Warn = _warnings.Enqueue,
+    };
 
     // It starts one that lives on; what is given comes first.
     private string WriteDaemon(string first)
