@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Policy.Scheduling.Actions;
 using Ha.Policy.Scheduling.Model;
 
 namespace Ha.Policy.Live;
@@ -52,12 +53,60 @@ internal static class FenceLoopGuard
         return count >= Limit;
     }
 
-    /// <summary>Returns true if a probe has failed, and the agent has then refused the stop because of the resource's
-    /// parameters. The same happens on every node, so fencing would reset them all and recover nothing.</summary>
-    public static bool IsMisconfigured(PolicyRun run, PolicyResource resource, PolicyNode node) =>
-        run.IsLive && node.State is { } state && state.HistoryOf(resource.HistoryId) is { } history
-        && history.Entries.Any(entry => entry is { Operation: OperationName.Stop, ExitCode: OcfExit.Misconfigured })
-        && state.Attributes.FindFirst($"fail-count-{InstanceId.ResourceOf(resource.HistoryId)}#monitor_0") is not null;
+    /// <summary>Returns true if a probe or a start has failed, and the agent has then refused the stop because of the
+    /// resource's parameters. The same happens on every node, so fencing would reset them all and recover
+    /// nothing.</summary>
+    public static bool IsMisconfigured(PolicyRun run, PolicyResource resource, PolicyNode node)
+    {
+        if (!run.IsLive || node.State is not { } state || state.HistoryOf(resource.HistoryId) is not { } history
+            || !history.Entries.Any(IsRefusedStop))
+        {
+            return false;
+        }
+
+        bool HasFailed(string operation) =>
+            state.Attributes.FindFirst($"fail-count-{InstanceId.ResourceOf(resource.HistoryId)}#{operation}_0") is not null;
+        return HasFailed(OperationName.Monitor)
+            || (HasFailed(OperationName.Start) && FailedAt(state, resource.HistoryId) is not null);
+    }
+
+    /// <summary>Returns the actions that clean up each misconfigured resource whose parameters have changed since. It
+    /// starts nowhere until the node has probed it again, first with the parameters of its start.</summary>
+    /// <param name="run">The scheduler run.</param>
+    /// <param name="firstId">The ID of the first action.</param>
+    public static List<GraphAction> Cleanups(PolicyRun run, int firstId)
+    {
+        var actions = new List<GraphAction>();
+        foreach (var (node, resource, id, entry) in run.Failures)
+        {
+            if (!IsRefusedStop(entry) || resource is not { IsRemoved: false, IsInMaintenance: false }
+                || node is not { IsOnline: true, IsUnclean: false, IsInMaintenance: false }
+                || !IsMisconfigured(run, resource, node) || entry.Digest is null
+                || entry.Digest == OperationDigests.Of(run, resource, Tasks.Start, 0, node))
+            {
+                continue;
+            }
+
+            // The history goes first, because a failed stop without its fail counts would get the node fenced.
+            var delete = new GraphAction
+            {
+                Id = firstId + actions.Count, Kind = ActionKind.Event, Task = Tasks.LrmDelete, Key = $"{id}_delete_0",
+                Node = node.Name, ResourceId = id, TopLevelId = resource.Top().Id,
+                Reason = "its parameters have changed since the agent rejected them",
+            };
+            actions.Add(delete);
+            actions.Add(delete with
+            {
+                Id = delete.Id + 1, Task = Tasks.ClearFailCount, Key = $"{id}_{Tasks.ClearFailCount}_0", Inputs = [delete.Id],
+                NeedsNewPlan = true,
+            });
+        }
+
+        return actions;
+    }
+
+    private static bool IsRefusedStop(HistoryEntry entry) =>
+        entry is { Operation: OperationName.Stop, ExitCode: OcfExit.Misconfigured };
 
     // True if the node restarted or rejoined after this fencing request. A request that no device carried out changed
     // nothing and is retried, so it does not count toward a fencing loop.

@@ -54,7 +54,7 @@ internal static class LiveGraph
 
         return new TransitionGraph
         {
-            Actions = actions.ToValueList(),
+            Actions = [.. actions, .. FenceLoopGuard.Cleanups(run, actions.Length)],
             BatchLimit = Math.Max(0, run.Options.BatchLimit),
             NodeActionLimit = Math.Max(0, run.Options.NodeActionLimit),
             MigrationLimit = run.Options.MigrationLimit,

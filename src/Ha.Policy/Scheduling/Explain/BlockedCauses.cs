@@ -35,7 +35,7 @@ internal static class BlockedCauses
             {
                 return new Why(
                     Cause.StopFailedBlocked,
-                    $"{text}, because the agent rejects the resource's parameters. Fencing would not help. Correct or remove the resource, and "
+                    $"{text}, because the agent rejects the resource's parameters. Fencing would not help. Correct the parameters, and the cluster tries again. Or remove the resource, and "
                         + $"run 'ha cleanup {resource.Source.Id}'",
                     entry.Origin);
             }
