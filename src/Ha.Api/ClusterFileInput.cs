@@ -1,5 +1,6 @@
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Api;
@@ -20,8 +21,12 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
     /// includes.</param>
     /// <param name="allow">The environment variables that the file may use.</param>
     /// <param name="cluster">The running cluster, whose nodes complete the file; null if there is none.</param>
-    public static ClusterFileInput Read(string path, string[]? allow, AgentCatalog agents, ClusterNodes? cluster = null)
+    /// <param name="committed">See <see cref="AgentValidation.Committed"/>.</param>
+    public static ClusterFileInput Read(
+        string path, string[]? allow, AgentCatalog agents, ClusterNodes? cluster = null,
+        Configuration? committed = null)
     {
+        var validation = agents.Validation with { Committed = committed };
         if (path.Length == 0 || path.Contains('\0', StringComparison.Ordinal))
         {
             return Unreadable($"'{UserText.Printable(path)}' is not a valid file path.");
@@ -36,7 +41,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
             {
                 using var input = Console.OpenStandardInput();
                 var bytes = ReadBounded(input, "standard input", HoconDocument.MaxBytes);
-                return Of([("stdin", bytes)], new NoHoconFiles(), environment, agents, cluster);
+                return Of([("stdin", bytes)], new NoHoconFiles(), environment, validation, cluster);
             }
 
             var full = Path.GetFullPath(path);
@@ -51,7 +56,7 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
                 .Select(item => ($"{DropInDirectory}/{Path.GetFileName(item)}", DropIn(item))));
 
             var files = new DirectoryHoconFiles(directory);
-            var read = Of(parts, files, environment, agents, cluster);
+            var read = Of(parts, files, environment, validation, cluster);
             var open = parts.Select(part => part.Item1).Where(name => IsWorldWritable(Path.Combine(directory, name)))
                 .Concat(files.WorldWritable);
             IReadOnlyList<Diagnostic> all = [.. read.File!.Diagnostics, .. open.Select(WorldWritableWarning)];
@@ -94,8 +99,8 @@ internal sealed record ClusterFileInput(ClusterFile? File, string Text, string E
 
     private static ClusterFileInput Of(
         IReadOnlyList<(string File, byte[] Bytes)> parts, IHoconFiles files, HoconEnvironment environment,
-        AgentCatalog agents, ClusterNodes? cluster) => new(
-        ClusterFileReader.Read(parts, files, environment, agents.Validation, cluster), BomText.Of(parts[0].Bytes), "");
+        AgentValidation agents, ClusterNodes? cluster) => new(
+        ClusterFileReader.Read(parts, files, environment, agents, cluster), BomText.Of(parts[0].Bytes), "");
 
     private static ClusterFileInput Unreadable(string error) => new(null, "", error);
 

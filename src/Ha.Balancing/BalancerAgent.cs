@@ -17,6 +17,10 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
     {
         Metadata = BalancerParameters.Metadata,
         Create = around => new BalancerAgent(around),
+        Parser = new("HA2180", static (id, values) => BalancerParameters.Read(id, values).Errors)
+        {
+            RepeatsSection = true,
+        },
         CheckFile = BalancerSection.Check,
         Section = BalancerSection.InClusterFile,
         InspectHost = static (parameters, _, _) => Task.FromResult(HostFindings(parameters).ToValueList()),
@@ -35,6 +39,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
             code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
             SafeText.Of(reason), context.Time.GetElapsedTime(began))
         {
+            WasRun = code != OcfExit.Misconfigured || request.IsProbe,
             RestartParameters = ReloadSupport.LeavesRunning(request, code)
                 ? ReloadSupport.RestartParametersOf(BalancerParameters.Metadata) : null,
         };
@@ -77,11 +82,11 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
             }
         }
 
-        var (balancer, error) = BalancerParameters.Read(id, request.Parameters);
+        var (balancer, errors) = BalancerParameters.Read(id, request.Parameters);
         return request.Action switch
         {
             OperationName.Notify => (OcfExit.Ok, ""),
-            _ when balancer is null => (OcfExit.Misconfigured, error),
+            _ when balancer is null => (OcfExit.Misconfigured, $"{errors[0]}"),
             OperationName.Start or "validate-all" when Nftables.Program is null => (OcfExit.NotInstalled, Nftables.Missing),
             "validate-all" => (OcfExit.Ok, ""),
 

@@ -47,15 +47,15 @@ internal static class BalancerParameters
             FileScope.OriginOf(field.At));
 
     /// <summary>Reads a resource's balancer. Parameters in sets with a rule are ignored.</summary>
-    public static (Balancer? Balancer, string Error) Read(Primitive primitive) => Read(
+    public static (Balancer? Balancer, ValueList<ParameterError> Errors) Read(Primitive primitive) => Read(
         primitive.Id, ValueMap<string>.Of(
             from parameter in Metadata.Parameters
             let value = primitive.Parameters.Where(set => set.Rule is null).EffectiveValue(parameter.Name)
             where value is not null
             select KeyValuePair.Create(parameter.Name, value)));
 
-    /// <summary>Reads a balancer. Returns null and the first error if the parameters are invalid.</summary>
-    public static (Balancer? Balancer, string Error) Read(string id, ValueMap<string> parameters)
+    /// <summary>Reads a balancer. Returns null and the errors if the parameters are invalid.</summary>
+    public static (Balancer? Balancer, ValueList<ParameterError> Errors) Read(string id, ValueMap<string> parameters)
     {
         var fields = new List<(string, HoconValue)>();
         foreach (var key in BalancerSchema.Balancer.Keys)
@@ -68,8 +68,10 @@ internal static class BalancerParameters
             if ((key.Kind == ValueKind.Object ? HoconDocument.ParseText(text).Root : HoconWriter.Text(text))
                 is not { } value)
             {
-                return (null, $"the parameter '{NameOf(key.Name)}' of load balancer '{id}' has a syntax error: its value is not valid HOCON (the syntax of cluster.conf). "
-                    + "Correct the value, or define the load balancer in the 'balancers' section of cluster.conf, where errors are reported with their line");
+                var error = new ParameterError(
+                    NameOf(key.Name), $"{NameOf(key.Name)} has a syntax error: its value is not valid HOCON (the syntax of cluster.conf)",
+                    "correct the value, or define the load balancer in the 'balancers' section of cluster.conf, where errors are reported with their line");
+                return (null, [error]);
             }
 
             fields.Add((key.Name, value));
@@ -77,9 +79,15 @@ internal static class BalancerParameters
 
         var context = new ReadContext();
         var balancer = BalancerReader.Read(id, new FileScope(HoconWriter.Object(fields), id, context));
-        var error = context.Diagnostics.Items.FirstOrDefault(item => item.Severity == Severity.Error);
-        return (balancer, error is null ? "" : error.Fix.Length > 0 ? $"{error.Message}; {error.Fix}" : error.Message);
+        var errors = context.Diagnostics.Items.Where(item => item.Severity == Severity.Error)
+            .Select(item => new ParameterError(NameIn(item.Message, id), item.Message, item.Fix));
+        return (balancer, errors.ToValueList());
     }
+
+    // The reader's messages name a key by its path, such as web.servers.a.address.
+    private static string NameIn(string message, string id) => NameOf(
+        BalancerSchema.Balancer.Keys.Select(key => key.Name)
+            .Where(key => message.Contains($"{id}.{key}", StringComparison.Ordinal)).MaxBy(key => key.Length) ?? "");
 
     private static string NameOf(string key) => key.Replace('-', '_');
 }

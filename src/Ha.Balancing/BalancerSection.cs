@@ -22,21 +22,13 @@ internal static class BalancerSection
     /// <summary>Checks all ha:balancer resources, including those that were written as such.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        // An error in the balancers section has been reported already, with a better position.
-        var isQuiet = diagnostics.HasErrors;
         var ids = configuration.Resources.SelectMany(ResourceTree.Of).Select(resource => resource.Id).ToList();
         var balancers = new List<Balancer>();
         foreach (var primitive in BalancerReport.Configured(configuration))
         {
-            var (balancer, error) = BalancerParameters.Read(primitive);
             var at = BalancerReader.PlaceOf(primitive.Origin);
-            if (balancer is null)
+            if (BalancerParameters.Read(primitive).Balancer is not { } balancer)
             {
-                if (!isQuiet && primitive.Parameters.All(set => set.Rule is null))
-                {
-                    diagnostics.Error("HA2180", at, error);
-                }
-
                 continue;
             }
 

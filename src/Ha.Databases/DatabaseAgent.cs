@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
@@ -32,12 +33,11 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
-        var (code, reason) = await Dispatch(request, cancel);
-        return new AgentResult(
-            code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, code,
-            SafeText.Of(reason), time.GetElapsedTime(began))
+        var result = await Dispatch(request, cancel);
+        return result with
         {
-            RestartParameters = ReloadSupport.LeavesRunning(request, code) ? _restartParameters : null,
+            Took = time.GetElapsedTime(began),
+            RestartParameters = ReloadSupport.LeavesRunning(request, result.ExitCode) ? _restartParameters : null,
         };
     }
 
@@ -55,8 +55,8 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         }
     }
 
-    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
-    protected abstract (TSettings? Settings, string Error) Read(ValueMap<string> parameters);
+    /// <summary>Parses the resource's parameters. The settings are null if the agent cannot use them.</summary>
+    protected abstract (TSettings? Settings, ValueList<ParameterError> Errors) Read(ValueMap<string> parameters);
 
     /// <summary>Returns the name of the account that the server runs as.</summary>
     protected abstract string UserOf(TSettings settings);
@@ -85,11 +85,11 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
             _ => (OcfExit.Unimplemented, $"{metadata.Agent} does not support the action {SafeText.Of(request.Action)}"),
         };
 
-    private async Task<(int Code, string Reason)> Dispatch(AgentRequest request, CancellationToken cancel)
+    private async Task<AgentResult> Dispatch(AgentRequest request, CancellationToken cancel)
     {
         if (request.Action is OperationName.Notify)
         {
-            return (OcfExit.Ok, "");
+            return ResultOf((OcfExit.Ok, ""));
         }
 
         var id = InstanceId.ResourceOf(request.ResourceId);
@@ -97,19 +97,19 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         if (request.Action == OperationName.ReloadAgent && Known(id) is { UsesParameters: true }
             && await parameters.Change(request.Parameters, IsSame, cancel) is [_, ..] unrecorded)
         {
-            return (OcfExit.Failed, unrecorded);
+            return ResultOf((OcfExit.Failed, unrecorded));
         }
 
         parameters.Wanted = request.Parameters;
-        var (settings, error) = Read(parameters.InEffect);
+        var (settings, errors) = Read(parameters.InEffect);
         if (settings is null)
         {
-            return request.Action == OperationName.Stop ? await StopKnown(request) : (OcfExit.Misconfigured, error);
+            return await StopKnown(request) ?? AgentResult.Rejected(errors);
         }
 
         if (!TryFind(id, settings, request.Action == OperationName.Monitor, out var instance, out var missing))
         {
-            return (OcfExit.NotInstalled, missing);
+            return await StopKnown(request) ?? ResultOf((OcfExit.NotInstalled, missing)) with { WasRun = false };
         }
 
         try
@@ -117,19 +117,22 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
             instance.Adapter.Server.Parameters = CommonParameters.Read(request.Parameters);
             instance.Adapter.Server.RestartTimeout = request.RestartTimeout;
             instance.Adapter.Server.IsHandedOver = request.Meta.ContainsKey(AgentRequest.PreviousAgent);
-            return await Operate(instance, request, cancel);
+            return ResultOf(await Operate(instance, request, cancel));
         }
         catch (Exception e) when (instance.IsExpected(e))
         {
-            return (OcfExit.Failed, e.Message);
+            return ResultOf((OcfExit.Failed, e.Message));
         }
     }
 
-    // A failed stop would fence the node. No server was started with invalid parameters, but one that was started with
-    // earlier ones may still be running.
-    private async Task<(int Code, string Reason)> StopKnown(AgentRequest request) =>
-        Known(InstanceId.ResourceOf(request.ResourceId)) is { } known ? await known.Stop(request.Timeout)
-            : (OcfExit.Ok, "");
+    // A server with earlier parameters may still be running. If none is known, the StartRecord decides.
+    private async Task<AgentResult?> StopKnown(AgentRequest request) =>
+        request.Action == OperationName.Stop && Known(InstanceId.ResourceOf(request.ResourceId)) is { } known
+            ? ResultOf(await known.Stop(request.Timeout)) : null;
+
+    private static AgentResult ResultOf((int Code, string Reason) outcome) => new(
+        outcome.Code == OcfExit.NotInstalled ? OperationStatus.NotInstalled : OperationStatus.Done, outcome.Code,
+        SafeText.Of(outcome.Reason), TimeSpan.Zero);
 
     // TryFind has already passed the new settings to the adapter.
     private static async Task<(int Code, string Reason)> Reload(DatabaseInstance instance, CancellationToken cancel)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Ha.Hocon;
-using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;
@@ -59,29 +58,6 @@ public static class DatabaseFileChecks
         return int.TryParse(threshold?.Value, CultureInfo.InvariantCulture, out var count)
             && count is > 0 and < 1_000_000
             ? threshold : null;
-    }
-
-    /// <summary>Reports a parameter value that the agent would refuse, which would stop the database on all
-    /// nodes.</summary>
-    /// <param name="errorOf">Returns the agent's error message for a set of parameters, or empty.</param>
-    public static void CheckParameters(
-        Primitive primitive, Func<ValueMap<string>, string> errorOf, DiagnosticList diagnostics)
-    {
-        // The value of a secret is not known here.
-        var pairs = primitive.Parameters.SelectMany(set => set.Values)
-            .Where(pair => pair.Value is { } text && !SecretChecks.IsReference(text)).ToList();
-        foreach (var pair in pairs)
-        {
-            var at = new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column);
-            var error = errorOf(ValueMap<string>.Of(pairs.Prepend(pair).DistinctBy(one => one.Name)
-                .Select(one => new KeyValuePair<string, string>(one.Name, one.Value!))));
-            if (error.Split(' ') is ["parameter", var name, var verb, var next, ..] && name == pair.Name
-                && (verb == "has" || next.StartsWith('\''))
-                && !diagnostics.Items.Any(item => item.Code == "HA2124"))
-            {
-                diagnostics.Error("HA2124", at, $"'{primitive.Id}': {error}", "");
-            }
-        }
     }
 
     /// <summary>Adds a warning at the given position in the configuration file.</summary>

@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Mariadb.Workload;
 using Ha.Resources.Agents;
@@ -17,6 +18,7 @@ internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Actio
     {
         Metadata = MariadbSettings.Metadata,
         Create = around => new MariadbAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
+        Parser = new(DatabaseParameters.ErrorCode, static (_, values) => MariadbSettings.Read(values).Errors),
         CheckFile = MariadbFileChecks.Check,
         InspectHost = MariadbInspection.Inspect,
         DescribeData = MariadbInspection.DescribeData,
@@ -24,8 +26,8 @@ internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Actio
     };
 
     /// <inheritdoc/>
-    protected override (MariadbSettings? Settings, string Error) Read(ValueMap<string> parameters) =>
-        MariadbSettings.Read(parameters);
+    protected override (MariadbSettings? Settings, ValueList<ParameterError> Errors) Read(
+        ValueMap<string> parameters) => MariadbSettings.Read(parameters);
 
     /// <inheritdoc/>
     protected override string UserOf(MariadbSettings settings) => settings.User;

@@ -36,7 +36,6 @@ internal static class MariadbFileChecks
                     + "and a failover can lose them", "set when_alone = wait to block commits until a replica is connected, or accept that risk", diagnostics);
             }
 
-            DatabaseFileChecks.CheckParameters(primitive, values => MariadbSettings.Read(values).Error, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

@@ -1,7 +1,6 @@
-using System.Globalization;
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Resources.Agents;
 
 namespace Ha.Mariadb;
 
@@ -127,78 +126,27 @@ public sealed record MariadbSettings
     /// <summary>The CA file with which replicas verify the primary; null if they do not.</summary>
     public string? TlsAuthority { get; init; }
 
-    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
-    public static (MariadbSettings? Settings, string Error) Read(ValueMap<string> parameters)
+    /// <summary>Parses the resource's parameters. The settings are null if the agent cannot use them.</summary>
+    public static (MariadbSettings? Settings, ValueList<ParameterError> Errors) Read(ValueMap<string> parameters)
     {
-        var errors = new List<string>();
-        string Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text
-            : Metadata.Parameters.First(one => one.Name == name).Default ?? "";
-        void Refuse(string name, string expected) =>
-            errors.Add($"parameter {name} is '{SafeText.Of(Value(name))}'; expected {expected}");
-        string? Path(string name)
-        {
-            if (Value(name) is not { Length: > 0 } path)
-            {
-                return null;
-            }
-
-            if (!path.StartsWith('/') || path.Any(char.IsControl))
-            {
-                Refuse(name, "an absolute path");
-            }
-
-            return path;
-        }
-
-        int Number(string name, string text, int max, string expected)
-        {
-            if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < 1
-                || number > max)
-            {
-                Refuse(name, expected);
-            }
-
-            return number;
-        }
-
-        TimeSpan Seconds(string name)
-        {
-            var value = DatabaseParameters.DurationOf(Value(name));
-            if (value is null)
-            {
-                Refuse(name, DatabaseParameters.Duration);
-            }
-
-            return value ?? default;
-        }
-
-        bool Word(string name, string yes, string no)
-        {
-            if (Value(name) != yes && Value(name) != no)
-            {
-                Refuse(name, $"{yes} or {no}");
-            }
-
-            return Value(name) == yes;
-        }
-
+        var from = new ParameterParser(parameters);
         var settings = new MariadbSettings
         {
-            Data = (Path("datadir") ?? "").TrimEnd('/'),
-            Binary = Path("binary"),
-            ConfigFile = Path("config"),
-            User = Value("user"),
-            Port = Number("port", Value("port"), 65535, "1 to 65535"),
-            Socket = Path("socket") ?? "",
-            ReplicationUser = Value("replication_user"),
-            ReplicationPassword = Value("replication_password") is { Length: > 0 } password ? password : null,
-            CopyPort = Number("copy_port", Value("copy_port"), 65535, "1 to 65535"),
-            AutoClone = Word("rejoin", "clone", "none"),
-            ContinuesWithoutReplicas = !Word("when_alone", "wait", "go-on"),
-            TlsAuthority = Path("tls_ca"),
-            MaxLag = Value("max_lag").Length == 0 ? null : Seconds("max_lag"),
-            SilenceTimeout = Seconds("silence_timeout"),
+            Data = from.DataDirectory("datadir") ?? DefaultData,
+            Binary = from.Path("binary"),
+            ConfigFile = from.Path("config"),
+            User = from.Verbatim("user") ?? "mysql",
+            Port = from.Port("port", 3306),
+            Socket = from.Path("socket") ?? DefaultSocket,
+            ReplicationUser = from.Verbatim("replication_user") ?? "replicator",
+            ReplicationPassword = from.Verbatim("replication_password"),
+            CopyPort = from.Port("copy_port", 4444),
+            AutoClone = from.Keyword("rejoin", "clone", "clone", "none") == "clone",
+            ContinuesWithoutReplicas = from.GoesOnAlone(),
+            TlsAuthority = from.Path("tls_ca"),
+            MaxLag = from.Limit("max_lag"),
+            SilenceTimeout = from.SilenceTimeout(),
         };
-        return errors.Count > 0 ? (null, errors[0]) : (settings, "");
+        return (from.IsUsable ? settings : null, from.Errors);
     }
 }

@@ -1,6 +1,5 @@
-using System.Globalization;
-using System.Net;
 using System.Text.RegularExpressions;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 
 namespace Ha.Postgres;
@@ -32,8 +31,8 @@ internal static partial class AccessRuleChecks
         [var type, ..] when !s_types.Contains(type) => $"{Shown(type)} is not a connection type; write one of {string.Join(", ", s_types)}",
         ["local", _, _, var method, ..] => MistakeInMethod(method),
         ["local", ..] => "a field is missing; write local DATABASE USER METHOD",
-        [_, _, _, var address, var next, .. var rest] when IPAddress.TryParse(address, out _) =>
-            IPAddress.TryParse(next, out _) ? MistakeInMethod(rest.FirstOrDefault(""))
+        [_, _, _, var address, var next, .. var rest] when AddressText.ParseStored(address) is not null =>
+            AddressText.ParseStored(next) is not null ? MistakeInMethod(rest.FirstOrDefault(""))
                 : $"the address {Shown(address)} has no mask; add one, such as /{(address.Contains(':') ? 128 : 32)} for one host",
         [_, _, _, var address, _, ..] when address.Contains('/') && address[0] != '@' && !IsNetwork(address) =>
             $"{Shown(address)} is not a network; write an address and a prefix length, such as 10.0.1.0/24",
@@ -45,9 +44,7 @@ internal static partial class AccessRuleChecks
         : $"{Shown(method)} is not an authentication method; write one such as scram-sha-256";
 
     private static bool IsNetwork(string text) => text.Split('/') is [var address, var length]
-        && IPAddress.TryParse(address, out var parsed)
-        && int.TryParse(length, NumberStyles.None, CultureInfo.InvariantCulture, out var bits)
-        && bits <= parsed.GetAddressBytes().Length * 8;
+        && AddressText.ParseStored(address) is { } parsed && AddressText.ParsePrefixLength(length, parsed) is not null;
 
     private static string Shown(string field) => $"'{SafeText.Of(field.Split('=')[0])}'";
 

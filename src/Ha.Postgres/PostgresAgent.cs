@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Postgres.Workload;
 using Ha.Resources.Agents;
@@ -19,6 +20,7 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
         Metadata = PostgresSettings.Metadata,
         Create = around => new PostgresAgent(
             around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
+        Parser = new(DatabaseParameters.ErrorCode, static (_, values) => PostgresSettings.ErrorsOf(values)),
         CheckFile = PostgresFileChecks.Check,
         InspectHost = PostgresHostInspection.Inspect,
         DescribeData = PostgresHostInspection.DescribeData,
@@ -26,8 +28,8 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
     };
 
     /// <inheritdoc/>
-    protected override (PostgresSettings? Settings, string Error) Read(ValueMap<string> parameters) =>
-        PostgresSettings.Read(parameters);
+    protected override (PostgresSettings? Settings, ValueList<ParameterError> Errors) Read(
+        ValueMap<string> parameters) => PostgresSettings.Read(parameters);
 
     /// <inheritdoc/>
     protected override Task<(int Code, string Reason)> Operate(

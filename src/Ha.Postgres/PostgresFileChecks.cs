@@ -30,15 +30,7 @@ internal static class PostgresFileChecks
                     "set when_alone = wait to block commits until a standby is connected, or accept that a failover can lose them", diagnostics);
             }
 
-            DatabaseFileChecks.CheckParameters(primitive, ErrorOf, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
-    }
-
-    private static string ErrorOf(ValueMap<string> values)
-    {
-        var (settings, error) = PostgresSettings.Read(values);
-        return settings is null ? error
-            : settings.Shared.Error is [_, ..] wrong ? wrong : AccessRuleChecks.ErrorOf(settings.AccessRules);
     }
 }

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Resources.Agents;
-using static Ha.Databases.DatabaseParameters;
 
 namespace Ha.Postgres;
 
@@ -175,81 +174,86 @@ public sealed record PostgresSettings
     /// <summary>The options for connections to other servers. They come from the server's own configuration.</summary>
     public TlsOptions Tls { get; init; }
 
-    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
-    public static (PostgresSettings? Settings, string Error) Read(ValueMap<string> parameters)
+    /// <summary>Parses the resource's parameters. The settings are null if the agent cannot use them.</summary>
+    public static (PostgresSettings? Settings, ValueList<ParameterError> Errors) Read(ValueMap<string> parameters)
     {
-        string? Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
-        var error = "";
-        T Must<T>(string name, string expected, T otherwise, Func<string, T?> read)
-            where T : struct
-        {
-            if (Value(name) is not { } text)
-            {
-                return otherwise;
-            }
-
-            var value = read(text);
-            error = value is null && error.Length == 0
-                ? $"parameter {name} is '{SafeText.Of(text)}'; expected {expected}"
-                : error;
-            return value ?? otherwise;
-        }
-
-        foreach (var name in (string[])["pgdata", "bindir", "config", "socket_folder"])
-        {
-            if (Value(name) is { } path && !path.StartsWith('/'))
-            {
-                return (null, $"parameter {name} is '{SafeText.Of(path)}'; expected an absolute path");
-            }
-        }
-
-        if (Value("pgdata") is not { } data)
-        {
-            return (null, "parameter pgdata is missing; set it to the data directory");
-        }
-
-        var (isQuorum, copies) = (Word("synchronous", "quorum", "off"), Must("copies", "1 to 8", 1, Number(1, 8)));
-        var goesOn = Word("when_alone", "go-on", "wait", otherwise: false);
-        bool Word(string name, string yes, string no, bool otherwise = true) => Must<bool>(
-            name, $"{yes} or {no}", otherwise, text => text == yes ? true : text == no ? false : null);
+        var from = new ParameterParser(parameters);
+        from.Require("pgdata", "set it to the data directory");
+        var isQuorum = from.Keyword("synchronous", "quorum", "quorum", "off") == "quorum";
+        var copies = from.Number("copies", 1, 8, 1);
         var settings = new PostgresSettings
         {
-            Data = data.TrimEnd('/'),
-            BinDirectory = Value("bindir"),
-            ConfigFile = Value("config"),
-            User = Value("user") ?? "postgres",
-            Port = Must("port", "1 to 65535", 5432, Number(1, 65535)),
-            SocketDirectory = Value("socket_folder") ?? "/var/run/postgresql",
-            ReplicationUser = Value("replication_user") ?? DefaultReplicationUser,
-            ReplicationPassword = Value("replication_password"),
-            Rule = new SyncRule(isQuorum ? copies : 0, goesOn),
-            MaxLoss = Value("max_loss") is null ? null : Must("max_loss", "a number of bytes", 0UL, text =>
-                ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : null),
-            Rejoin = Must<RejoinPolicy>("rejoin", "clone, rewind or none", RejoinPolicy.Clone, RejoinOf),
-            MaxLag = Value("max_lag") is null ? null : Must("max_lag", Duration, TimeSpan.Zero, DurationOf),
-            CloneCommand = Value("clone_command"),
-            CloneRate = Must("clone_rate", "1 to 1024", 0, Number(1, 1024)),
-            Shared = SharedConfiguration.Parse(Value("settings") ?? ""),
-            AccessRules = Value("hba") ?? "",
-            IgnoredSlots = Value("ignore_slots") ?? "",
-            Upstream = Must<bool>("upstream", "an IP address or a host name, without a port", false, IsHost) ? Value("upstream")! : "",
-            SilenceTimeout = Must("silence_timeout", Duration, TimeSpan.FromSeconds(5), DurationOf),
-            DrainTimeout = Must("drain_timeout", Duration, TimeSpan.FromSeconds(1), DurationOf),
+            Data = from.DataDirectory("pgdata") ?? "",
+            BinDirectory = from.Path("bindir"),
+            ConfigFile = from.Path("config"),
+            User = from.Verbatim("user") ?? "postgres",
+            Port = from.Port("port", 5432),
+            SocketDirectory = from.Path("socket_folder") ?? "/var/run/postgresql",
+            ReplicationUser = from.Verbatim("replication_user") ?? DefaultReplicationUser,
+            ReplicationPassword = from.Verbatim("replication_password"),
+            Rule = new SyncRule(isQuorum ? copies : 0, from.GoesOnAlone()),
+            MaxLoss = MaxLossOf(from),
+            Rejoin = from.Keyword("rejoin", "clone", "clone", "rewind", "none") switch
+            {
+                "rewind" => RejoinPolicy.Rewind,
+                "none" => RejoinPolicy.None,
+                _ => RejoinPolicy.Clone,
+            },
+            MaxLag = from.Limit("max_lag"),
+            CloneCommand = from.Verbatim("clone_command"),
+            CloneRate = from.Number("clone_rate", 1, 1024, 0),
+            Shared = SharedConfiguration.Parse(from.Verbatim("settings") ?? ""),
+            AccessRules = from.Verbatim("hba") ?? "",
+            IgnoredSlots = from.Verbatim("ignore_slots") ?? "",
+            Upstream = from.Verbatim("upstream") ?? "",
+            SilenceTimeout = from.SilenceTimeout(),
+            DrainTimeout = from.Limit("drain_timeout") ?? TimeSpan.FromSeconds(1),
         };
-        return error.Length > 0 ? (null, error) : (settings, "");
+        CheckUpstream(from, settings.Upstream);
+        if (settings.Shared.Error is [_, ..] wrong)
+        {
+            from.Add(new ParameterError("settings", wrong, "") { IsTolerated = true });
+        }
+
+        return (from.IsUsable ? settings : null, from.Errors);
     }
 
-    private static bool? IsHost(string text) => Uri.CheckHostName(text) == UriHostNameType.Unknown ? null : true;
-
-    private static RejoinPolicy? RejoinOf(string text) => text switch
+    /// <summary>Returns the errors of <see cref="Read"/>, and a mistake in the access rules. Operations pass those
+    /// rules to the server unparsed.</summary>
+    public static ValueList<ParameterError> ErrorsOf(ValueMap<string> parameters)
     {
-        "clone" => RejoinPolicy.Clone,
-        "rewind" => RejoinPolicy.Rewind,
-        "none" => RejoinPolicy.None,
-        _ => null,
-    };
+        var errors = Read(parameters).Errors;
+        return AccessRuleChecks.ErrorOf(parameters.GetValueOrDefault("hba") ?? "") is [_, ..] wrong
+            ? errors.Add(new ParameterError("hba", wrong, "") { IsTolerated = true }) : errors;
+    }
 
-    private static Func<string, int?> Number(int least, int max) => text =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least
-            && number <= max ? number : null;
+    private static ulong? MaxLossOf(ParameterParser from)
+    {
+        var text = from.Text("max_loss");
+        if (ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes))
+        {
+            return bytes;
+        }
+
+        if (text.Length > 0)
+        {
+            from.AddError("max_loss", "", "write a number of bytes");
+        }
+
+        return null;
+    }
+
+    private static void CheckUpstream(ParameterParser from, string host)
+    {
+        const string Fix = "write an IP address or a host name, without a port";
+        if (host.Length > 0 && Uri.CheckHostName(host) == UriHostNameType.Unknown)
+        {
+            from.AddError("upstream", "", Fix);
+        }
+        else if (host.Length > 0 && host.All(letter => char.IsAsciiDigit(letter) || letter == '.')
+            && AddressText.Problem(host) is { } problem)
+        {
+            from.AddTolerated("upstream", $"this is not an IP address, because {problem}", Fix);
+        }
+    }
 }

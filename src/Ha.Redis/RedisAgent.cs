@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Redis.Workload;
 using Ha.Resources.Agents;
@@ -17,6 +18,7 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
     {
         Metadata = RedisSettings.Metadata,
         Create = around => new RedisAgent(around.Facts, around.Time, around.Log) { ServerEnded = around.ServerEnded },
+        Parser = new(DatabaseParameters.ErrorCode, static (_, values) => RedisSettings.Read(values).Errors),
         CheckFile = RedisFileChecks.Check,
         InspectHost = RedisHostInspection.Inspect,
         DescribeData = RedisHostInspection.DescribeData,
@@ -24,8 +26,8 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
     };
 
     /// <inheritdoc/>
-    protected override (RedisSettings? Settings, string Error) Read(ValueMap<string> parameters) =>
-        RedisSettings.Read(parameters);
+    protected override (RedisSettings? Settings, ValueList<ParameterError> Errors) Read(
+        ValueMap<string> parameters) => RedisSettings.Read(parameters);
 
     /// <inheritdoc/>
     protected override string UserOf(RedisSettings settings) => settings.User;

@@ -27,7 +27,6 @@ internal static class RedisFileChecks
                     + "the last two seconds of writes that WAIT has not confirmed", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
             }
 
-            DatabaseFileChecks.CheckParameters(primitive, values => RedisSettings.Read(values).Error, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

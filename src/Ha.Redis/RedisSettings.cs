@@ -1,7 +1,6 @@
-using System.Globalization;
 using Ha.Databases;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Resources.Agents;
 
 namespace Ha.Redis;
 
@@ -106,68 +105,38 @@ public sealed record RedisSettings
     /// <summary>The lag above which a replica serves no reads; null for no limit.</summary>
     public TimeSpan? MaxLag { get; init; }
 
-    /// <summary>Parses the resource's parameters. Returns null and an error message if they are invalid.</summary>
-    public static (RedisSettings? Settings, string Error) Read(ValueMap<string> parameters)
+    /// <summary>Parses the resource's parameters. The settings are null if the agent cannot use them.</summary>
+    public static (RedisSettings? Settings, ValueList<ParameterError> Errors) Read(ValueMap<string> parameters)
     {
-        var error = "";
-        string? Value(string name) => parameters.GetValueOrDefault(name) is { Length: > 0 } text ? text : null;
-        void Refuse(string name, string expected) => error = error.Length > 0 ? error
-            : $"parameter {name} is '{SafeText.Of(Value(name) ?? "")}'; expected {expected}";
-        string Path(string name, string otherwise)
+        var from = new ParameterParser(parameters);
+        bool Flag(string name)
         {
-            if (Value(name) is { } path && (!path.StartsWith('/') || path.Any(char.IsControl)))
+            if (from.Verbatim(name) is { } text && BooleanText.Parse(text) is null)
             {
-                Refuse(name, "an absolute path");
+                from.AddTolerated(name, "", "write true or false");
             }
 
-            return Value(name) ?? otherwise;
+            return BooleanText.IsTrue(from.Verbatim(name));
         }
 
-        int Number(string name, string otherwise, int max, string expected)
-        {
-            var text = Value(name) ?? otherwise;
-            if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                || number < 1 || number > max)
-            {
-                Refuse(name, expected);
-            }
-
-            return number;
-        }
-
-        TimeSpan Seconds(string name)
-        {
-            var value = DatabaseParameters.DurationOf(Value(name) ?? "5s");
-            if (value is null)
-            {
-                Refuse(name, DatabaseParameters.Duration);
-            }
-
-            return value ?? default;
-        }
-
-        if (Value("when_alone") is not (null or "wait" or "go-on"))
-        {
-            Refuse("when_alone", "wait or go-on");
-        }
-
-        var program = Path("program", PackagedRedis.DefaultProgram(File.Exists));
+        _ = Flag("accept_loss");
+        var program = from.Path("program") ?? PackagedRedis.DefaultProgram(File.Exists);
         var kind = PackagedRedis.KindOf(program);
         var settings = new RedisSettings
         {
             Program = program,
             Kind = kind,
-            ConfigFile = Path("config", PackagedRedis.DefaultConfig(kind, File.Exists)),
-            Data = Path("datadir", PackagedRedis.DefaultData(kind)).TrimEnd('/'),
-            User = Value("user") ?? kind,
-            Port = Number("port", "6379", 65535, "1 to 65535"),
-            Password = Value("password"),
-            AclUser = Value("acl_user") ?? "default",
-            UsesTls = BooleanText.IsTrue(Value("tls")),
-            MaxLag = Value("max_lag") is null ? null : Seconds("max_lag"),
-            ContinuesWithoutReplicas = Value("when_alone") == "go-on",
-            SilenceTimeout = Seconds("silence_timeout"),
+            ConfigFile = from.Path("config") ?? PackagedRedis.DefaultConfig(kind, File.Exists),
+            Data = from.DataDirectory("datadir") ?? PackagedRedis.DefaultData(kind),
+            User = from.Verbatim("user") ?? kind,
+            Port = from.Port("port", 6379),
+            Password = from.Verbatim("password"),
+            AclUser = from.Verbatim("acl_user") ?? "default",
+            UsesTls = Flag("tls"),
+            MaxLag = from.Limit("max_lag"),
+            ContinuesWithoutReplicas = from.GoesOnAlone(),
+            SilenceTimeout = from.SilenceTimeout(),
         };
-        return error.Length > 0 ? (null, error) : (settings, "");
+        return (from.IsUsable ? settings : null, from.Errors);
     }
 }

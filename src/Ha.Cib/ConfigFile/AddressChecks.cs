@@ -19,20 +19,15 @@ public static class AddressChecks
     /// <summary>Checks the resources of the standard OCF IP agents against the addresses of all nodes.</summary>
     internal static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        Check(configuration, s_parameters, diagnostics);
+        CheckNodeAddresses(configuration, diagnostics);
         CheckDuplicates(configuration, diagnostics);
         SharedUnitChecks.Check(configuration, diagnostics);
     }
 
-    /// <summary>Returns a check that rejects any resource of the given agent whose virtual IP equals a node's own
-    /// address.</summary>
-    /// <param name="agent">The agent whose resources are checked.</param>
-    /// <param name="parameter">The agent's parameter that holds a comma-separated list of addresses.</param>
-    public static ConfigurationCheck ForAgent(AgentName agent, string parameter)
-    {
-        var parameters = new Dictionary<string, string>(StringComparer.Ordinal) { [agent.ToString()] = parameter };
-        return (configuration, diagnostics) => Check(configuration, parameters, diagnostics);
-    }
+    /// <summary>Returns the error for a parameter whose virtual IP is a node's own address.</summary>
+    internal static ParameterError NodeAddressError(string name, IPAddress address, string node) => new(
+        name, $"{address} is the address of node {node}, and would be removed from that node when the resource moves",
+        "use an address that is not assigned to any host");
 
     /// <summary>Returns why a node cannot use one of these addresses, or null if no resource manages any.</summary>
     public static string? WhyNotNodeAddress(Configuration configuration, IEnumerable<IPAddress> addresses) => (
@@ -72,8 +67,7 @@ public static class AddressChecks
         }
     }
 
-    private static void Check(
-        Configuration configuration, Dictionary<string, string> parameters, DiagnosticList diagnostics)
+    private static void CheckNodeAddresses(Configuration configuration, DiagnosticList diagnostics)
     {
         var owners = new Dictionary<IPAddress, string>();
         foreach (var node in configuration.Nodes)
@@ -89,15 +83,15 @@ public static class AddressChecks
 
         foreach (var primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles))
         {
-            var name = parameters.GetValueOrDefault(primitive.Agent?.ToString() ?? "");
+            var name = s_parameters.GetValueOrDefault(primitive.Agent?.ToString() ?? "");
             foreach (var pair in primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Name == name))
             {
                 foreach (var address in VirtualAddresses.In(pair.Value ?? "").Where(owners.ContainsKey))
                 {
+                    var error = NodeAddressError(pair.Name, address, owners[address]);
                     diagnostics.Error(
                         "HA2154", new Position(pair.Origin.File ?? "", pair.Origin.Line, pair.Origin.Column),
-                        $"'{primitive.Id}': {address} is the address of node {owners[address]}, and would be removed from that node when the resource moves",
-                        "use an address that is not assigned to any host");
+                        $"'{primitive.Id}': {error.Text}", error.Fix);
                 }
             }
         }

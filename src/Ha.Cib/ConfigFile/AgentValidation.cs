@@ -4,9 +4,16 @@ namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>The extra checks and sections that the built-in agents add to the validation of a configuration file. The
 /// caller supplies them, because this assembly must not depend on the agents' assemblies.</summary>
+/// <param name="Parameters">The check of each resource's parameters.</param>
 /// <param name="Checks">Checks that run on the whole configuration after it has been read.</param>
 /// <param name="Sections">Top-level sections that belong to an agent.</param>
-public sealed record AgentValidation(IReadOnlyList<ConfigurationCheck> Checks, IReadOnlyList<AgentSection> Sections);
+public sealed record AgentValidation(
+    AgentParameterValidator Parameters, IReadOnlyList<ConfigurationCheck> Checks, IReadOnlyList<AgentSection> Sections)
+{
+    /// <summary>The cluster's configuration, whose invalid parameters cause only warnings. If it is null, that of the
+    /// <see cref="ClusterNodes"/> is used.</summary>
+    public Configuration? Committed { get; init; }
+}
 
 /// <summary>A top-level section of the configuration file that belongs to a built-in agent, such as <c>vrrp</c>. The
 /// section itself does not become part of the CIB.</summary>

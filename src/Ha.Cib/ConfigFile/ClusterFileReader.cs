@@ -55,6 +55,7 @@ public static class ClusterFileReader
         // After an error the file's own nodes are kept, so that each reference to a wrong name is not reported too.
         configuration = cluster is null || context.Diagnostics.Items.Any(item => item.Code == "HA2047")
             ? configuration : cluster.Complete(configuration);
+        agents?.Parameters.Check(configuration, agents.Committed ?? cluster?.Committed, context.Diagnostics);
         ConfigurationChecks.Check(configuration, context, cluster?.Members);
         SupportChecks.Check(configuration, context.Diagnostics);
         ConfigurationCheck[] checks =

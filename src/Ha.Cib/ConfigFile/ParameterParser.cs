@@ -5,22 +5,43 @@ using Ha.InformationBase.Model;
 namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>Parses an agent's parameters one at a time and collects the validation errors.</summary>
-internal sealed class ParameterParser(ValueMap<string> parameters)
+public sealed class ParameterParser(ValueMap<string> parameters)
 {
-    /// <summary>The errors found so far, at most one for each parameter.</summary>
-    public List<ParameterError> Errors { get; } = [];
+    private readonly List<ParameterError> _errors = [];
+
+    /// <summary>The errors found so far, at most one for each parameter. Tolerated errors come last.</summary>
+    public ValueList<ParameterError> Errors =>
+        _errors.Count == 0 ? [] : _errors.OrderBy(error => error.IsTolerated).ToValueList();
+
+    /// <summary>True if the agent can operate with the parameters.</summary>
+    public bool IsUsable => _errors.TrueForAll(error => error.IsTolerated);
 
     /// <summary>Records an error if the parameter is missing or empty.</summary>
     public void Require(string name, string fix)
     {
         if (Text(name).Length == 0)
         {
-            Errors.Add(new ParameterError(name, $"{name} is missing", fix));
+            Add(new ParameterError(name, $"{name} is missing", fix));
         }
     }
 
     /// <summary>Returns the trimmed value; empty if the parameter is not set.</summary>
     public string Text(string name) => parameters.GetValueOrDefault(name)?.Trim() ?? "";
+
+    /// <summary>Returns the value as it is written, or null if it is unset or empty.</summary>
+    public string? Verbatim(string name) => parameters.GetValueOrDefault(name) is [_, ..] text ? text : null;
+
+    /// <summary>Returns an absolute path, or null if the parameter is unset.</summary>
+    public string? Path(string name)
+    {
+        var path = Verbatim(name);
+        if (path is not null && (path[0] != '/' || path.Any(char.IsControl)))
+        {
+            AddError(name, "", "write an absolute path");
+        }
+
+        return path;
+    }
 
     /// <summary>Returns the items of a comma-separated value.</summary>
     public ValueList<string> Items(string name) => Text(name)
@@ -50,12 +71,12 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
     public bool Flag(string name, bool fallback)
     {
         var text = Text(name);
-        if (text.Length > 0 && HoconUnits.Boolean(text) is null)
+        if (text.Length > 0 && BooleanText.Parse(text) is null)
         {
             AddError(name, "", "write true or false");
         }
 
-        return HoconUnits.Boolean(text) ?? fallback;
+        return BooleanText.Parse(text, fallback);
     }
 
     /// <summary>Returns one of the given keywords, or <paramref name="fallback"/> if the parameter is unset or
@@ -97,12 +118,30 @@ internal sealed class ParameterParser(ValueMap<string> parameters)
     /// <param name="name">The parameter.</param>
     /// <param name="text">The explanation; empty to say only that the value is not valid.</param>
     /// <param name="fix">The suggested fix.</param>
-    public void AddError(string name, string text, string fix)
+    public void AddError(string name, string text, string fix) => Add(ErrorOf(name, text, fix));
+
+    /// <summary>Like <see cref="AddError"/>, for a value that is <see cref="ParameterError.IsTolerated"/>.</summary>
+    public void AddTolerated(string name, string text, string fix) =>
+        Add(ErrorOf(name, text, fix) with { IsTolerated = true });
+
+    /// <summary>Like <see cref="AddError"/>, for a parameter that the other parameters rule out.</summary>
+    public void AddConflict(string name, string text, string fix) =>
+        Add(ErrorOf(name, text, fix) with { IsForAnyValue = true });
+
+    /// <summary>Records an error with its own message, unless the parameter already has one that is as grave.</summary>
+    public void Add(ParameterError error)
     {
-        if (!Errors.Exists(error => error.Name == name))
+        _errors.RemoveAll(known => known.Name == error.Name && known.IsTolerated && !error.IsTolerated);
+        if (!_errors.Exists(known => known.Name == error.Name))
         {
-            var subject = SecretChecks.IsSecret(name) || Text(name).Length == 0 ? name : $"{name} is '{Text(name)}'";
-            Errors.Add(new ParameterError(name, text.Length == 0 ? $"{subject}, which is not valid" : $"{subject}: {text}", fix));
+            _errors.Add(error);
         }
+    }
+
+    private ParameterError ErrorOf(string name, string text, string fix)
+    {
+        var subject = SecretChecks.IsSecret(name) || !parameters.TryGetValue(name, out var value)
+            ? name : $"{name} is '{value}'";
+        return new ParameterError(name, text.Length == 0 ? $"{subject}, which is not valid" : $"{subject}: {text}", fix);
     }
 }

@@ -27,6 +27,26 @@ public static class AgentMetadataChecks
             return diagnostics.Items;
         }
 
+        // AgentParameterValidator has checked the parameters of a built-in agent.
+        if (metadata.Agent.Class != "ha")
+        {
+            CheckParameters(primitive, metadata, diagnostics);
+        }
+
+        foreach (var operation in primitive.Operations)
+        {
+            CheckOperation(primitive, metadata, operation, diagnostics);
+        }
+
+        return diagnostics.Items;
+    }
+
+    /// <summary>True for a parameter that any resource may have, although no agent lists it.</summary>
+    internal static bool IsGeneric(string name) => name.StartsWith("pcmk_", StringComparison.Ordinal)
+        || name.StartsWith("CRM_meta", StringComparison.Ordinal) || name.StartsWith("trace_", StringComparison.Ordinal);
+
+    private static void CheckParameters(Primitive primitive, AgentMetadata metadata, DiagnosticList diagnostics)
+    {
         var set = primitive.Parameters.SelectMany(block => block.Values).ToList();
         foreach (var pair in set)
         {
@@ -42,13 +62,6 @@ public static class AgentMetadataChecks
                     $"'{primitive.Id}' lacks the parameter {missing.Name}, which {primitive.Agent} requires",
                 $"write params {{ {HoconWriter.Key(missing.Name)} = ... }}");
         }
-
-        foreach (var operation in primitive.Operations)
-        {
-            CheckOperation(primitive, metadata, operation, diagnostics);
-        }
-
-        return diagnostics.Items;
     }
 
     private static void CheckParameter(
@@ -58,10 +71,7 @@ public static class AgentMetadataChecks
         var parameter = metadata.Parameters.FirstOrDefault(known => known.Name == pair.Name);
         if (parameter is null)
         {
-            if (!pair.Name.StartsWith("pcmk_", StringComparison.Ordinal)
-                && !pair.Name.StartsWith("CRM_meta", StringComparison.Ordinal)
-                && !pair.Name.StartsWith("trace_", StringComparison.Ordinal)
-                && !(primitive.IsFencingDevice && pair.Name is "provides" or "stonith-timeout"))
+            if (!IsGeneric(pair.Name) && !(primitive.IsFencingDevice && pair.Name is "provides" or "stonith-timeout"))
             {
                 var text = $"'{primitive.Id}': {primitive.Agent} has no parameter {pair.Name}";
                 var fix = Suggestion.For(pair.Name, metadata.Parameters.Select(known => known.Name));

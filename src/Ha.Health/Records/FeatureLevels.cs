@@ -1,7 +1,9 @@
 using System.Globalization;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
+using Ha.Hocon;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -21,7 +23,7 @@ namespace Ha.Health.Records;
 internal static class FeatureLevels
 {
     /// <summary>The level of this release.</summary>
-    public const int Current = 4;
+    public const int Current = 5;
 
     /// <summary>The first level at which the coordinator records conditions.</summary>
     public const int Conditions = 3;
@@ -68,6 +70,10 @@ internal static class FeatureLevels
     /// <summary>The first level that knows <see cref="LocalState.Accept"/>. A lower one refuses a file with it.</summary>
     public const int AcceptedLocalState = 4;
 
+    /// <summary>The first level at which <c>ha:vip</c> reads a prefix length in its parameter ip, and at which the
+    /// built-in agents read every spelling of a duration or a boolean.</summary>
+    public const int ParameterForms = 5;
+
     /// <summary>The transient node attribute with a daemon's level.</summary>
     public const string Attribute = NodeVersions.LevelAttribute;
 
@@ -98,6 +104,17 @@ internal static class FeatureLevels
         new("announce = provider", ProviderAddresses, Adds(configuration =>
             configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(configuration.WithTemplate)
                 .Where(VirtualAddresses.HasProvider).Select(one => one.Id))),
+        new("a prefix length in the parameter ip (cidr_netmask works with every version)", ParameterForms, Adds(configuration =>
+            from variants in ParameterVariants.OfBuiltInAgents(configuration)
+            from pair in variants.Pairs
+            where pair.Name == "ip" && pair.Value!.Contains('/') && !SecretChecks.IsReference(pair.Value)
+                && variants.Primitive.Agent!.Type == "vip"
+            select variants.Primitive.Id)),
+        new("this spelling of a duration or a boolean in an agent's parameter (10s and true work with every version)", ParameterForms, Adds(configuration =>
+            from variants in ParameterVariants.OfBuiltInAgents(configuration)
+            from pair in variants.Pairs
+            where IsNewSpelling(pair.Name, pair.Value!)
+            select $"{variants.Primitive.Id} {pair.Name} {pair.Value}")),
         new("'ha cluster stop'", 2, (_, before, after) =>
             Procedure.RunningStop(after) is { State: ProcedureStates.Running }
             && Procedure.RunningStop(before) is null),
@@ -207,6 +224,18 @@ internal static class FeatureLevels
 
         return node.Attributes.FindFirst(NodeVersions.Attribute) is null ? null : 1;
     }
+
+    // 1.1 would fail the resource as misconfigured. Remove this in 1.3.
+    private static bool IsNewSpelling(string name, string value) => name switch
+    {
+        "lease" or "provider_interval" =>
+            HoconUnits.Duration(value, "s") is not null && !value.TrimEnd('m', 's', 'h').All(char.IsAsciiDigit),
+        "advertise_interval" or "grant_length" or "announce_refresh" or "silence_timeout" or "drain_timeout" or "max_lag" =>
+            HoconUnits.PlainDuration(value) != value,
+        "virtual_mac" or "preempt" or "foreign" =>
+            BooleanText.Parse(value) is not null && value is not ("true" or "false" or "yes" or "no" or "on" or "off"),
+        _ => false,
+    };
 
     private static Func<CibChange, Cib, Cib, bool> Adds(Func<Configuration, IEnumerable<string>> uses) =>
         (_, before, after) => uses(after.Configuration).Except(uses(before.Configuration)).Any();

@@ -69,8 +69,9 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
 
         var preview = PreviewView.Of(cib, change, changes.Now);
         var plan = PreviewView.WithWarnings(preview.Reply, Renames.Warnings(cib, change));
-        await (preview.Refusal.Length > 0
-            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Refused, preview.Refusal)
+        var refusal = BuiltInAgents.Catalog.Validation.Parameters.Refusal(cib.Configuration, change) ?? preview.Refusal;
+        await (refusal.Length > 0
+            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Refused, refusal)
             : ApiServer.Write(
                 context,
                 plan with { Changes = Difference(context, cib, cib with { Configuration = restored }) },

@@ -241,7 +241,7 @@ internal static class FileCommands
         using var client = call.Connect();
         var cib = File.Exists(call.Socket) ? (await client.ReadCib(cancel)).Cib : null;
         return ClusterFileInput.Read(
-            path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration));
+            path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
     }
 
     // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.

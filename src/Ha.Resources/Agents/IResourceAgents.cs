@@ -1,3 +1,4 @@
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents;
@@ -44,6 +45,9 @@ public sealed record AgentRequest
     /// <summary>The exit code that matches the state that the cluster expects the resource to be in.</summary>
     public int Expected { get; init; }
 
+    /// <summary>True for a monitor that does not recur.</summary>
+    public bool IsProbe => Action == OperationName.Monitor && Interval == TimeSpan.Zero;
+
     /// <summary>Lets a built-in agent report progress, after which the operation has its whole timeout again.</summary>
     public Action? RestartTimeout { get; init; }
 }
@@ -56,8 +60,8 @@ public sealed record AgentRequest
 /// <param name="Took">How long the agent ran.</param>
 public sealed record AgentResult(OperationStatus Status, int ExitCode, string ExitReason, TimeSpan Took)
 {
-    /// <summary>False if the agent could not be executed. The result then reveals nothing about the resource, and the
-    /// resource is unchanged; see <see cref="StartRecord"/>.</summary>
+    /// <summary>False if the agent could not be executed, or gave up before it did anything. The result then reveals
+    /// nothing about the resource, and the resource is unchanged; see <see cref="StartRecord"/>.</summary>
     public bool WasRun { get; init; } = true;
 
     /// <summary>True if the agent could not be executed because it is not installed.</summary>
@@ -66,6 +70,10 @@ public sealed record AgentResult(OperationStatus Status, int ExitCode, string Ex
     /// <summary>If the agent supports a reload, the parameters that it cannot reload; otherwise null. It is set
     /// only when a non-recurring action leaves the resource running.</summary>
     public ValueList<string>? RestartParameters { get; init; }
+
+    /// <summary>Returns the result of a built-in agent that has done nothing, because of its parameters.</summary>
+    public static AgentResult Rejected(ValueList<ParameterError> errors) =>
+        new(OperationStatus.Done, OcfExit.Misconfigured, SafeText.Of($"{errors[0]}"), TimeSpan.Zero) { WasRun = false };
 
     /// <summary>Returns the result for an agent that could not be executed.</summary>
     /// <param name="exitCode">5 if the agent is not installed, otherwise the OCF code that best describes the

@@ -5,8 +5,8 @@ namespace Ha.Resources.Agents;
 /// <summary>Tracks which resources may have been started on this host since it booted.</summary>
 /// <remarks>
 /// <para>This record determines a resource's state when its agent cannot be executed, for example because the agent,
-/// its interpreter or a secret is missing. A resource that was never started on this host is stopped and needs no stop
-/// action. A resource that was started may still be running.</para>
+/// its interpreter or a secret is missing, or when a built-in agent rejects its parameters. A resource that was never
+/// started on this host is stopped and needs no stop action. A resource that was started may still be running.</para>
 /// <para>Code that runs agents must call <see cref="BeforeOperation"/> before each operation and
 /// <see cref="AfterOperation"/> after it.</para>
 /// </remarks>
@@ -14,6 +14,9 @@ public class StartRecord
 {
     private readonly Lock _gate = new();
     private readonly HashSet<string> _exceptions = new(StringComparer.Ordinal);
+
+    // The exit reasons of the starts that were rejected as misconfigured, until the stop that follows.
+    private readonly Dictionary<string, string> _rejected = new(StringComparer.Ordinal);
 
     /// <summary>True if unlisted resources are assumed to be possibly running, because a previous daemon process may
     /// have started resources without recording them.</summary>
@@ -79,7 +82,7 @@ public class StartRecord
                 break;
         }
 
-        return result;
+        return WithCauseOfStart(request, result);
     }
 
     /// <summary>Adds previously saved resources to <see cref="Exceptions"/>.</summary>
@@ -94,6 +97,9 @@ public class StartRecord
     private static AgentResult WithoutAgent(AgentRequest request, AgentResult result, bool mayRun) =>
         (request.Action, request.Interval.Ticks, mayRun) switch
         {
+            // The start reports the mistake. Unlike a failed probe, it is repeated when the parameters change.
+            ("monitor", 0, false) when result.ExitCode == OcfExit.Misconfigured =>
+                result with { Status = OperationStatus.Done, ExitCode = OcfExit.NotRunning },
             ("monitor", 0, false) => result with { Status = OperationStatus.NotInstalled, ExitCode = 5 },
             // Report a generic error, because a probe result of "not installed" would mean that the resource is
             // stopped.
@@ -106,6 +112,31 @@ public class StartRecord
             ("stop", _, false) => result with { Status = OperationStatus.Done, ExitCode = 0 },
             _ => result,
         };
+
+    // An agent that has rejected its parameters at the start may fail the stop with any code. The history keeps only
+    // the last failure, so the stop must carry the cause. It still fails, as the agent may have started something.
+    private AgentResult WithCauseOfStart(AgentRequest request, AgentResult result)
+    {
+        lock (_gate)
+        {
+            if (request.Action is not (OperationName.Start or OperationName.Stop))
+            {
+                return result;
+            }
+
+            var wasRejected = _rejected.Remove(request.ResourceId, out var cause);
+            if (request.Action == OperationName.Start && result.ExitCode == OcfExit.Misconfigured)
+            {
+                _rejected[request.ResourceId] = result.ExitReason;
+            }
+
+            var reason = cause is [_, ..] ? cause : result.ExitReason;
+            return wasRejected && request.Action == OperationName.Stop
+                && result is { Status: OperationStatus.Done, ExitCode: not (OcfExit.Ok or OcfExit.NotRunning) }
+                ? result with { ExitCode = OcfExit.Misconfigured, ExitReason = reason }
+                : result;
+        }
+    }
 
     private void SetMayRun(string resource, bool mayRun)
     {

@@ -33,6 +33,9 @@ internal sealed class RouterInstance : IDisposable
         _ = Task.Run(() => Watch(_end.Token));
     }
 
+    /// <summary>True if the VRRP process exists.</summary>
+    public bool IsAlive => _process.IsAlive();
+
     /// <summary>Updates the resource's configuration.</summary>
     public void Set(ClusterRouter router, ValueMap<string> parameters) => (_router, _parameters) = (router, parameters);
 

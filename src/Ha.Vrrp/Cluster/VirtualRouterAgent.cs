@@ -1,4 +1,3 @@
-using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
@@ -26,7 +25,8 @@ public sealed class VirtualRouterAgent(
             around.Routers,
             id => new RouterChild(Path.Combine(around.RunDirectory, "vrrp"), id, around.Facts.Self, around.Time),
             around.Time, around.Log),
-        CheckFile = (ConfigurationCheck)VirtualRouterChecks.Check + AddressChecks.ForAgent(VirtualRouterParameters.Metadata.Agent, "addresses"),
+        Parser = new("HA2151", static (id, values) => VirtualRouterParameters.Read(id, values).Mistakes),
+        CheckFile = VirtualRouterChecks.Check,
         Section = VrrpReader.InClusterFile,
     };
 
@@ -37,7 +37,16 @@ public sealed class VirtualRouterAgent(
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
         var began = time.GetTimestamp();
-        var (code, reason) = await Act(request, cancel);
+        var id = InstanceId.ResourceOf(request.ResourceId);
+        var (router, errors) = VirtualRouterParameters.Read(id, request.Parameters);
+
+        // A stop or a probe finds the process by the resource's ID, whatever the parameters are.
+        if (router is null && request.Action != OperationName.Stop && !request.IsProbe)
+        {
+            return AgentResult.Rejected(errors);
+        }
+
+        var (code, reason) = await Act(request, id, router, cancel);
         return new AgentResult(
             code == 5 ? OperationStatus.NotInstalled : OperationStatus.Done, code, SafeText.Of(reason),
             time.GetElapsedTime(began));
@@ -57,15 +66,9 @@ public sealed class VirtualRouterAgent(
         }
     }
 
-    private async Task<(int Code, string Reason)> Act(AgentRequest request, CancellationToken cancel)
+    private async Task<(int Code, string Reason)> Act(
+        AgentRequest request, string id, ClusterRouter? router, CancellationToken cancel)
     {
-        var id = InstanceId.ResourceOf(request.ResourceId);
-        var (router, errors) = VirtualRouterParameters.Read(id, request.Parameters);
-        if (router is null)
-        {
-            return (6, errors[0].Fix.Length > 0 ? $"{errors[0].Text}; {errors[0].Fix}" : errors[0].Text);
-        }
-
         if (request.Action == OperationName.Notify)
         {
             return (0, "");
@@ -80,8 +83,9 @@ public sealed class VirtualRouterAgent(
                 OperationName.Stop => await instance.Stop(request.Timeout, cancel),
                 OperationName.Promote => await instance.Promote((ulong)request.IntendedAt, request.Timeout, cancel),
                 OperationName.Demote => await instance.Demote(request.Timeout, cancel),
-                OperationName.Monitor when request.Interval == TimeSpan.Zero =>
-                    await instance.Probe(cancel),
+                OperationName.Monitor when router is null => instance.IsAlive
+                    ? (OcfExit.Failed, "the VRRP process runs with earlier parameters") : (OcfExit.NotRunning, ""),
+                OperationName.Monitor when request.IsProbe => await instance.Probe(cancel),
                 OperationName.Monitor => instance.Monitor(request.Expected),
                 "validate-all" => instance.Validate(),
                 _ => (3, $"ha:virtual-router does not support the action {SafeText.Of(request.Action)}"),
@@ -93,7 +97,7 @@ public sealed class VirtualRouterAgent(
         }
     }
 
-    private RouterInstance InstanceOf(string id, ClusterRouter router, ValueMap<string> parameters)
+    private RouterInstance InstanceOf(string id, ClusterRouter? router, ValueMap<string> parameters)
     {
         lock (_gate)
         {
@@ -103,7 +107,11 @@ public sealed class VirtualRouterAgent(
                 _instances.Add(id, instance);
             }
 
-            instance.Set(router, parameters);
+            if (router is not null)
+            {
+                instance.Set(router, parameters);
+            }
+
             return instance;
         }
     }

@@ -27,7 +27,7 @@ public static class VirtualRouterChecks
                         $"write clones {{ {primitive.Id}-clone {{ of = {primitive.Id}, meta {{ promotable = true }} }} }}");
                 }
 
-                if (Read(primitive, diagnostics) is { } router)
+                if (Read(primitive) is { } router)
                 {
                     CheckNames(primitive, router, known, diagnostics);
                     CheckFencing(configuration, primitive, router, diagnostics);
@@ -38,27 +38,10 @@ public static class VirtualRouterChecks
         }
     }
 
-    private static ClusterRouter? Read(Primitive primitive, DiagnosticList diagnostics)
-    {
-        if (primitive.Parameters.Any(set => set.Rule is not null) || primitive.TemplateId is not null)
-        {
-            // With rules or a template, the effective parameters are not known here. They are validated on the node
-            // that runs the router.
-            return null;
-        }
-
-        var values = primitive.Parameters.SelectMany(set => set.Values).Where(pair => pair.Value is not null)
-            .GroupBy(pair => pair.Name, StringComparer.Ordinal)
-            .Select(group => KeyValuePair.Create(group.Key, group.First().Value!));
-        var (router, errors) = VirtualRouterParameters.Read(primitive.Id, ValueMap<string>.Of(values));
-        foreach (var mistake in errors)
-        {
-            diagnostics.Error(
-                "HA2151", PlaceOf(primitive, mistake.Name), $"'{primitive.Id}': {mistake.Text}", mistake.Fix);
-        }
-
-        return router;
-    }
+    // Two routers with rules may have the same VRID at different sites.
+    private static ClusterRouter? Read(Primitive primitive) =>
+        primitive.Parameters.Any(set => set.Rule is not null) || primitive.TemplateId is not null ? null
+            : VirtualRouterParameters.Read(primitive.Id, primitive.Parameters.EffectiveValues()).Router;
 
     private static void CheckNames(
         Primitive primitive, ClusterRouter router, List<string> known, DiagnosticList diagnostics)

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -90,7 +88,7 @@ public static class VirtualRouterParameters
     /// <summary>Parses and validates the parameters of a virtual router.</summary>
     /// <param name="id">The resource ID.</param>
     /// <param name="parameters">The parameter values by name.</param>
-    /// <returns>The router, or null if there are errors; and all errors.</returns>
+    /// <returns>The router, or null if the agent cannot use the parameters; and all errors.</returns>
     public static (ClusterRouter? Router, ValueList<ParameterError> Mistakes) Read(
         string id, ValueMap<string> parameters)
     {
@@ -99,7 +97,7 @@ public static class VirtualRouterParameters
         from.Require("interface", "set 'interface' to an interface name, such as eth0");
         from.Require("addresses", "write addresses = \"192.0.2.1/24\"");
         var isForeign = from.Flag("foreign", fallback: false);
-        var unicast = from.Items("unicast");
+        var unicast = from.Items("unicast").Select(text => Canonical(from, "unicast", text)).ToValueList();
         var router = new VrrpRouter
         {
             Id = id,
@@ -136,7 +134,7 @@ public static class VirtualRouterParameters
         };
         CheckProtocol(from, router);
         CheckClass(from, cluster);
-        return (from.Errors.Count == 0 ? cluster : null, from.Errors.ToValueList());
+        return (from.IsUsable ? cluster : null, from.Errors);
     }
 
     private static AgentParameter Select(string name, string meaning, string otherwise, params string[] words) =>
@@ -170,9 +168,10 @@ public static class VirtualRouterParameters
 
         if (router.Password.Length > 0 && router.Version == 3)
         {
-            from.AddError("password", "VRRP version 3 does not support passwords", "use the parameter 'secret' (a shared key that signs advertisements) instead, or set version = 2");
+            from.AddConflict("password", "VRRP version 3 does not support passwords", "use the parameter 'secret' (a shared key that signs advertisements) instead, or set version = 2");
         }
-        else if (Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
+        else if (!SecretChecks.IsReference(router.Password)
+            && Encoding.UTF8.GetByteCount(router.Password) > VrrpReader.MaxPassword)
         {
             from.AddError("password", $"the password may have at most {VrrpReader.MaxPassword} bytes", "shorten the password");
         }
@@ -193,7 +192,7 @@ public static class VirtualRouterParameters
 
         if (router.Class == "free" && router.BoundTo.Length > 0)
         {
-            from.AddError(
+            from.AddConflict(
                 "bound_to", "this parameter cannot be used with class = free, which lets any node hold the virtual IPs",
                 "set the agent parameter class = bound, so that only a node that runs the resource named in bound_to can hold them, or remove bound_to");
         }
@@ -213,7 +212,7 @@ public static class VirtualRouterParameters
                 "remove preempt, and use a location constraint for the Promoted role to prefer a node; or set foreign = true if routers outside the cluster share the VRID");
         }
 
-        foreach (var address in router.Unicast.Where(text => !IPAddress.TryParse(text, out _)))
+        foreach (var address in router.Unicast.Where(text => AddressText.ParseStored(text) is null))
         {
             from.AddError("unicast", $"'{address}' is not a valid IP address", "list the addresses of all routers, separated by commas");
         }
@@ -253,18 +252,17 @@ public static class VirtualRouterParameters
 
     private static ValueList<VrrpAddressText> AddressesOf(ParameterParser from, string name)
     {
-        var texts = from.Items(name);
+        var texts = from.Items(name).Select(text => Canonical(from, name, text)).ToList();
         foreach (var text in texts)
         {
             var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             var isShaped = words.Length == 1 || (words.Length == 3 && words[1] == "dev");
             var parts = words[0].Split('/');
-            if (!isShaped || parts.Length > 2 || !IPAddress.TryParse(parts[0], out var address)
-                || !parts[0].Any(letter => letter is '.' or ':'))
+            if (!isShaped || parts.Length > 2 || AddressText.ParseStored(parts[0]) is not { } address)
             {
                 from.AddError(name, $"'{text}' is not a valid IP address", "use the form 192.0.2.1/24 or 192.0.2.1/24 dev eth1");
             }
-            else if (parts.Length == 2 && !IsPrefix(parts[1], address))
+            else if (parts.Length == 2 && AddressText.ParsePrefixLength(parts[1], address) is null or 0)
             {
                 from.AddError(name, $"'{text}' has an invalid prefix length", "use 1 to 32 after the /, or 1 to 128 for IPv6");
             }
@@ -285,9 +283,18 @@ public static class VirtualRouterParameters
         return texts.Select(text => new VrrpAddressText(text, Origin.None)).ToValueList();
     }
 
-    private static bool IsPrefix(string text, IPAddress address) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bits) && bits >= 1
-        && bits <= (address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32);
+    // Returns the entry with its address as it is read, because a stored 10.0.0.070 may be running as 10.0.0.56.
+    private static string Canonical(ParameterParser from, string name, string entry)
+    {
+        var text = entry.Split(' ', '/')[0];
+        if (AddressText.ParseWithZone(text) is not null || AddressText.ParseStored(text) is not { } address)
+        {
+            return entry;
+        }
+
+        from.AddTolerated(name, $"'{text}' is not a valid IP address, because {AddressText.Problem(text)}", "write an address such as 192.0.2.1");
+        return address + entry[text.Length..];
+    }
 
     private static bool IsIpv6(string text) => text.Split(' ')[0].Contains(':', StringComparison.Ordinal);
 }

@@ -21,14 +21,16 @@ public sealed class PostgresRepairTests
     }
 
     [Fact, Requires(Need.Postgres)]
-    public async Task A_stop_with_an_invalid_parameter_succeeds_and_stops_a_known_server()
+    public async Task A_stop_with_an_invalid_parameter_stops_a_known_server()
     {
         using var farm = await ServerFarm.Make(["n1", "n2"], ("max_lag", "1m"));
         await farm.Done("n1", "start");
         farm.SetParameter("copies", "0");
         Assert.Equal(6, (await farm.Order("n2", "monitor")).Code);
         await farm.Done("n1", "stop");
-        await farm.Done("n2", "stop");
+
+        // The agent knows no server on n2, so it leaves the result to the host's record of starts.
+        Assert.Equal(6, (await farm.Order("n2", "stop")).Code);
         farm.SetParameter("copies", "1");
         Assert.Equal(7, (await farm.Order("n1", "monitor")).Code);
     }

@@ -28,7 +28,7 @@ public sealed class BuiltInAgentTests : IDisposable
 
     [Theory]
     [InlineData("pth = /a", "has no parameter pth")]
-    [InlineData("text = x", "lacks the parameter path, which ha:marker requires")]
+    [InlineData("text = x", "path is missing")]
     [InlineData("path = /tmp/marker", "anybody can write into /tmp")]
     public async Task Check_knows_its_parameters_and_what_it_says_of_a_file(string parameters, string expected) =>
         Assert.Contains(expected, await Check(parameters), StringComparison.Ordinal);

@@ -267,7 +267,7 @@ public sealed class FloatingIpTests : IDisposable
         .SetItem("token", "secret://token").SetItem("servers", servers);
 
     private static ProviderTarget Target(string program, string servers, string address) => new(
-        "vip", "n1", IPAddress.Parse(address), ProviderSettings.Read(Parameters(program, servers, address)).Settings!);
+        "vip", "n1", IPAddress.Parse(address), VipParameters.Read(Parameters(program, servers, address)).Parameters!.Provider!);
 
     // Copies a shipped program, because other users may be able to write to the checkout, and points it at the mock.
     private string Install(string name, MockProvider mock)

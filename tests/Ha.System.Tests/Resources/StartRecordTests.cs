@@ -141,6 +141,19 @@ public sealed class StartRecordTests : IDisposable
         Assert.Equal(mayRun.Split(' '), ((string[])["a", "b", "c"]).Where(Record().MayRun));
     }
 
+    [Theory]
+    [InlineData(6, 1, 6)]
+    [InlineData(6, 0, 0)]
+    [InlineData(1, 1, 1)]
+    public async Task A_failed_stop_after_a_rejected_start_is_misconfigured(int start, int stop, int expected)
+    {
+        _folder.Ocf("a", $"[ $1 = start ] && exit {start}\nexit {stop}\n");
+        var record = new StartRecord();
+        var agents = Agents(record);
+        Assert.Equal(start, (await Run(agents, "start")).ExitCode);
+        Assert.Equal((expected, expected != 0), ((await Run(agents, "stop")).ExitCode, record.MayRun("a")));
+    }
+
     private StartRecordFile Record() => StartRecordFile.Open(_folder.File("run"), _folder.Path, s_now);
 
     private void Break(string how)

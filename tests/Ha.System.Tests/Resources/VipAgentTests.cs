@@ -263,6 +263,39 @@ public sealed class VipAgentTests
         Assert.Equal("", await Ip("addr show to 192.0.2.2"));
     }
 
+    [Fact, Requires(Need.Namespaces)]
+    public Task A_stop_removes_an_address_whatever_is_wrong_with_its_parameters() =>
+        OwnNamespace.Run($"{typeof(VipAgentTests).FullName}.{nameof(Inside_parameters_are_wrong)}");
+
+    [Fact, Trait("Tier", "inner")]
+    public async Task Inside_parameters_are_wrong()
+    {
+        if (!OwnNamespace.IsHere())
+        {
+            return;
+        }
+
+        using var agent = new VipAgent();
+        foreach (var stored in (string[])["ip=10.66.0.070", "ip=10.66.56", "ip=10.66.0.56 lease=1s announce=x"])
+        {
+            await Ip("addr add 10.66.0.56/24 dev v0 valid_lft 100 preferred_lft 100");
+            Assert.Equal((0, 0), (await Code(agent, "monitor", stored), await Code(agent, "stop", stored)));
+            Assert.Equal("", await Ip("addr show to 10.66.0.56"));
+        }
+
+        const string Typo = "ip=10.66.0.500";
+        Assert.Equal(
+            (7, 6, 0), (await Code(agent, "monitor", Typo), await Code(agent, "start", Typo), await Code(agent, "stop", Typo)));
+
+        // The secret may have had a valid value at the start.
+        Assert.Equal(6, await Code(agent, "stop", "ip=secret://gone"));
+
+        Assert.Equal(0, await Code(agent, "start", "ip=10.66.0.9/28"));
+        Assert.Contains("10.66.0.9/28", await Ip("addr show to 10.66.0.9"), StringComparison.Ordinal);
+        Assert.Equal(0, await Code(agent, "stop", "ip=10.66.0.9/28"));
+        Assert.Equal("", await Ip("addr show to 10.66.0.9"));
+    }
+
     private static Task<string> Ip(string words) => OwnNamespace.Say("/usr/bin/ip", ["-o", .. words.Split(' ')]);
 
     private static async Task<int> Code(VipAgent agent, string action, string parameters) =>

@@ -188,21 +188,21 @@ public sealed class DecisionTests
 
     [Theory]
     [InlineData("pgdata=/d", "")]
-    [InlineData("", "parameter pgdata is missing")]
-    [InlineData("pgdata=d", "parameter pgdata is 'd'")]
-    [InlineData("pgdata=/d port=0", "parameter port is '0'; expected 1 to 65535")]
-    [InlineData("pgdata=/d synchronous=maybe", "parameter synchronous is 'maybe'; expected quorum or off")]
-    [InlineData("pgdata=/d copies=9", "parameter copies is '9'; expected 1 to 8")]
-    [InlineData("pgdata=/d when_alone=stop", "parameter when_alone is 'stop'; expected go-on or wait")]
-    [InlineData("pgdata=/d max_loss=-1", "parameter max_loss is '-1'")]
-    [InlineData("pgdata=/d rejoin=perhaps", "parameter rejoin is 'perhaps'")]
-    [InlineData("pgdata=/d silence_timeout=0s", "parameter silence_timeout is '0s'")]
+    [InlineData("", "pgdata is missing")]
+    [InlineData("pgdata=d", "pgdata is 'd'")]
+    [InlineData("pgdata=/d port=0", "port is '0', which is not valid; write a number from 1 to 65535")]
+    [InlineData("pgdata=/d synchronous=maybe", "synchronous is 'maybe', which is not valid; write quorum or off")]
+    [InlineData("pgdata=/d copies=9", "copies is '9', which is not valid; write a number from 1 to 8")]
+    [InlineData("pgdata=/d when_alone=stop", "when_alone is 'stop', which is not valid; write wait or go-on")]
+    [InlineData("pgdata=/d max_loss=-1", "max_loss is '-1'")]
+    [InlineData("pgdata=/d rejoin=perhaps", "rejoin is 'perhaps'")]
+    [InlineData("pgdata=/d silence_timeout=0s", "silence_timeout is '0s'")]
     public void Parameters_are_read_or_refused(string parameters, string error)
     {
         var (settings, said) = PostgresSettings.Read(ValueMap<string>.Of(parameters
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(pair => new KeyValuePair<string, string>(pair.Split('=')[0], pair.Split('=')[1]))));
-        Assert.StartsWith(error, said, StringComparison.Ordinal);
+        Assert.StartsWith(error, string.Concat(said), StringComparison.Ordinal);
         Assert.Equal(error.Length == 0, settings is not null);
     }
 

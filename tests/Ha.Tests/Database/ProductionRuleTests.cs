@@ -49,8 +49,8 @@ public sealed class ProductionRuleTests
             $$"""resources.db { agent = "ha:postgresql", params { pgdata = /data, settings = "{{line}}" } }""",
             agents: new AgentCatalog([PostgresAgent.Registration]).Validation);
         Assert.Contains(file.Diagnostics, one => one.Code == "HA2124");
-        Assert.Equal(
-            "", PostgresSettings.Read(ValueMap<string>.Of([new("pgdata", "/data"), new("settings", line)])).Error);
+        Assert.NotNull(
+            PostgresSettings.Read(ValueMap<string>.Of([new("pgdata", "/data"), new("settings", line)])).Settings);
     }
 
     [Fact]

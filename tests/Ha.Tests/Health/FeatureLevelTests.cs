@@ -20,9 +20,14 @@ public sealed class FeatureLevelTests
     [InlineData("resources.a.meta.accept-local-state = true", 3, true)]
     [InlineData("rsc-defaults.accept-local-state = false", 3, true)]
     [InlineData("resources.a.meta.accept-local-state = true", 4, false)]
+    [InlineData("resources.b { agent = \"ha:vip\", params.ip = 10.0.0.9/24 }", 4, true)]
+    [InlineData("resources.b { agent = \"ha:vip\", params.ip = 10.0.0.9/24 }", 5, false)]
+    [InlineData("resources.b { agent = \"ha:redis\", params.max_lag = 10S }", 4, true)]
+    [InlineData("resources.b { agent = \"ha:redis\", params.max_lag = 10s }", 4, false)]
+    [InlineData("resources.b { agent = \"ha:virtual-router\", params.virtual_mac = True }", 4, true)]
     public void A_new_setting_waits_until_all_nodes_are_upgraded(string setting, int level, bool isRefused)
     {
-        _world.Do($"transient n1 #ha-feature-level 4; transient n2 #ha-feature-level 4; transient n3 #ha-feature-level {level}");
+        _world.Do($"transient n1 #ha-feature-level 5; transient n2 #ha-feature-level 5; transient n3 #ha-feature-level {level}");
         var next = ClusterFileReader.ReadText($"resources.a.agent = \"systemd:a\"\n{setting}").Configuration!;
         var refusal = FeatureLevels.Refusal(
             new CibChange.SetConfiguration(next, "", null, ""), _world.Cib, _world.Cib with { Configuration = next });

@@ -19,7 +19,7 @@ public sealed class ClusterFileTests
     private const string Start = """
         nodes { alpha { id = 1, addresses = [10.0.0.1] }, beta { id = 2, addresses = [10.0.0.2] } }
         fencing { f { agent = fence_ipmilan, targets = [alpha, beta] } }
-        resources { vip { agent = "ha:vip" }, web { agent = "systemd:nginx" }, db { agent = "ocf:heartbeat:pgsql" } }
+        resources { vip { agent = "ha:vip", params.ip = 10.0.0.100 }, web { agent = "systemd:nginx" }, db { agent = "ocf:heartbeat:pgsql" } }
 
         """;
 
@@ -214,7 +214,7 @@ public sealed class ClusterFileTests
     [InlineData("fencing.f.params.password_script = /x", "")]
     [InlineData("resources.vip.meta.priority = 010", "HA2107")]
     [InlineData("vrrp { }", "HA2102")]
-    [InlineData("clones.c.of = vip", "")]
+    [InlineData("clones.c.of = web", "")]
     [InlineData("cluster.properties.shutdown-lock = yes", "")]
     [InlineData("cluster.properties.fence-remote-without-quorum = yes", "HA2103")]
     [InlineData("cluster.properties.fence-remote-without-quorum = no", "")]

@@ -92,16 +92,16 @@ public sealed class MariadbDecisionTests
 
     [Theory]
     [InlineData("", "")]
-    [InlineData("datadir=d", "parameter datadir is 'd'; expected an absolute path")]
-    [InlineData("port=0", "parameter port is '0'; expected 1 to 65535")]
-    [InlineData("rejoin=rewind", "parameter rejoin is 'rewind'; expected clone or none")]
-    [InlineData("silence_timeout=0s", "parameter silence_timeout is '0s'; expected a duration from 1s to 600s")]
+    [InlineData("datadir=d", "datadir is 'd', which is not valid; write an absolute path")]
+    [InlineData("port=0", "port is '0', which is not valid; write a number from 1 to 65535")]
+    [InlineData("rejoin=rewind", "rejoin is 'rewind', which is not valid; write clone or none")]
+    [InlineData("silence_timeout=0s", "silence_timeout is '0s': this duration is too short; write a duration from 1s to 10m")]
     public void Parameters_are_read_or_refused(string parameters, string error)
     {
         var (settings, said) = MariadbSettings.Read(ValueMap<string>.Of(parameters
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(pair => new KeyValuePair<string, string>(pair.Split('=')[0], pair.Split('=')[1]))));
-        Assert.Equal(error, said);
+        Assert.Equal(error, string.Concat(said));
         Assert.Equal(error.Length == 0, settings is not null);
     }
 

@@ -1,5 +1,6 @@
 using Ha.Databases;
 using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
@@ -30,6 +31,7 @@ internal sealed class MarkerAgent(AgentContext around) : IResourceAgents
             ],
         },
         Create = around => new MarkerAgent(around),
+        Parser = new("HA2124", static (_, values) => Read(values).Errors),
         CheckFile = CheckFile,
         InspectHost = (parameters, _, _) => Task.FromResult(InspectHost(parameters.GetValueOrDefault("path") ?? "/")),
     };
@@ -37,8 +39,12 @@ internal sealed class MarkerAgent(AgentContext around) : IResourceAgents
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
-        var path = request.Parameters["path"];
-        var text = request.Parameters.GetValueOrDefault("text") ?? "here";
+        var (path, text, errors) = Read(request.Parameters);
+        if (!errors.IsEmpty)
+        {
+            return AgentResult.Rejected(errors);
+        }
+
         switch (request.Action)
         {
             case "start":
@@ -57,6 +63,13 @@ internal sealed class MarkerAgent(AgentContext around) : IResourceAgents
             default:
                 return Done(3);
         }
+    }
+
+    private static (string Path, string Text, ValueList<ParameterError> Errors) Read(ValueMap<string> values)
+    {
+        var from = new ParameterParser(values);
+        from.Require("path", "set it to the file");
+        return (from.Path("path") ?? "", from.Verbatim("text") ?? "here", from.Errors);
     }
 
     private static AgentResult Done(int code) => new(OperationStatus.Done, code, "", TimeSpan.Zero);

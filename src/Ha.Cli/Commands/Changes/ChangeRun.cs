@@ -165,6 +165,12 @@ internal static class ChangeRun
     // Returns the exit code if the command ends here, with a refusal or a dry run; otherwise null.
     private static int? Guard(Invocation call, CibReply state, Cib cib, GuardedChange request, long now)
     {
+        if (request.Change is CibChange.SetConfiguration set
+            && call.Root.Agents.Validation.Parameters.Refusal(cib.Configuration, set) is { } mistake)
+        {
+            return call.Fail(ExitCode.BadConfiguration, mistake);
+        }
+
         switch (ChangeGuard.Check(cib, state.Active, request, now))
         {
             case GuardVerdict.Invalid invalid:

@@ -16,6 +16,7 @@ public sealed record AgentCatalog(IReadOnlyList<BuiltInAgent> All)
 
     /// <summary>The agents' validation rules, for <see cref="ClusterFileReader"/>.</summary>
     public AgentValidation Validation => new(
+        new AgentParameterValidator([.. All.Select(agent => (agent.Metadata, agent.Parser))]),
         [.. All.Select(agent => agent.CheckFile)], [.. All.Select(agent => agent.Section).OfType<AgentSection>()]);
 
     /// <summary>Returns the agent with this name, or null if it is not a built-in agent.</summary>

@@ -20,8 +20,10 @@ public sealed record BuiltInAgent
     /// <summary>Creates the agent. If it is disposable, it is disposed when the daemon exits.</summary>
     public required Func<AgentContext, IResourceAgents> Create { get; init; }
 
-    /// <summary>Validates the agent's resources in a configuration file, beyond the generic checks of parameter names
-    /// and types.</summary>
+    /// <summary>The parser that the agent's operations use. It also checks every new configuration.</summary>
+    public required AgentParser Parser { get; init; }
+
+    /// <summary>Validates how the agent's resources fit into a configuration file, beyond their parameters.</summary>
     public ConfigurationCheck CheckFile { get; init; } = static (_, _) => { };
 
     /// <summary>The agent's own top-level section in the configuration file, or null if it has none.</summary>

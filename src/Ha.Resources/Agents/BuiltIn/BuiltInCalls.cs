@@ -22,9 +22,15 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
     /// <summary>The extra time after its timeout in which an operation may still return its own result.</summary>
     internal TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(5);
 
+    private Func<AgentRequest, AgentResult, AgentResult> AfterRejection { get; init; } = static (_, result) => result;
+
     /// <summary>Creates the given built-in agents with the daemon's services.</summary>
-    public static BuiltInCalls Of(IEnumerable<BuiltInAgent> all, AgentContext surroundings) =>
-        new(all.ToDictionary(agent => agent.Type, agent => agent.Create(surroundings), StringComparer.Ordinal));
+    public static BuiltInCalls Of(IReadOnlyList<BuiltInAgent> all, AgentContext surroundings) =>
+        new(all.ToDictionary(agent => agent.Type, agent => agent.Create(surroundings), StringComparer.Ordinal))
+        {
+            AfterRejection = (request, result) => RejectionRules.ResultOf(
+                all.First(agent => agent.Type == request.Agent.Type), request, result, surroundings.Committed()),
+        };
 
     /// <summary>Returns the agent of the given class, or null if there is none.</summary>
     public T? Find<T>()
@@ -85,7 +91,8 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
             return TimedOut(request, "the resource agent is hung");
         }
 
-        return await work;
+        var result = await work;
+        return result is { WasRun: false, ExitCode: OcfExit.Misconfigured } ? AfterRejection(request, result) : result;
     }
 
     private static async Task<bool> CompletesWithin(Task work, TimeSpan limit)

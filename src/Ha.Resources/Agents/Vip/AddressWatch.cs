@@ -26,7 +26,7 @@ public sealed class AddressWatch(Action<string> happened) : IDisposable
     /// parameter may hold that address.</summary>
     public void AfterOperation(AgentRequest request, AgentResult result)
     {
-        if (!IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address))
+        if (VipParameters.AddressIn(request.Parameters) is not { } address)
         {
             return;
         }

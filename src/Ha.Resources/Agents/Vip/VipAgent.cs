@@ -37,7 +37,7 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
         ShortDescription = "A virtual IP address",
         Parameters =
         [
-            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The IPv4 or IPv6 address" },
+            new AgentParameter { Name = "ip", IsRequired = true, IsUnique = true, ShortDescription = "The IPv4 or IPv6 address, optionally with a prefix length, as in 192.0.2.10/24" },
             new AgentParameter
             {
                 Name = "cidr_netmask", Type = "integer",
@@ -97,7 +97,8 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
                 MonitorNow = around.ServerEnded, PublishReadiness = around.PublishReadiness, Log = around.Log,
             },
         },
-        CheckFile = AddressChecks.ForAgent(Metadata.Agent, "ip") + VipFileChecks.Check,
+        Parser = new("HA2184", static (_, values) => VipParameters.Read(values).Errors),
+        CheckFile = VipFileChecks.Check,
     };
 
     private const int MaxStopAttempts = 3;
@@ -135,19 +136,25 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
             await Provided.Release(InstanceId.ResourceOf(request.ResourceId));
         }
 
+        var (vip, errors) = VipParameters.Read(request.Parameters);
+        if (vip is null)
+        {
+            return WithInvalidParameters(request, AgentResult.Rejected(errors));
+        }
+
         var (code, reason) = request.Agent.Type == "vip"
-            ? Dispatch(request)
+            ? Dispatch(request, vip)
             : (5, $"unknown built-in agent {SafeText.Of(request.Agent.Type)}; available agents: vip");
-        while (code == 5 && request.Action == OperationName.Start && WasAssignedHere(request)
+        while (code == 5 && request.Action == OperationName.Start
+            && _lastPlaces.ContainsKey(VipChecks.WithoutScope(vip.Address))
             && Stopwatch.GetElapsedTime(start) is var waited
             && waited < s_interfaceWait && waited < request.Timeout / 2)
         {
             await Task.Delay(s_interfaceWait / 100, TimeProvider.System, cancel);
-            (code, reason) = Dispatch(request);
+            (code, reason) = Dispatch(request, vip);
         }
 
         Routed?.WatchSessions();
-        var vip = VipParameters.Read(request.Parameters).Parameters;
         if (vip is { Provider: not null })
         {
             (code, reason) = await AskProvider(request, vip, (code, reason), Stopwatch.GetElapsedTime(start), cancel);
@@ -222,19 +229,33 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
         }
     }
 
-    private bool WasAssignedHere(AgentRequest request) =>
-        IPAddress.TryParse(request.Parameters.GetValueOrDefault("ip"), out var address)
-        && _lastPlaces.ContainsKey(VipChecks.WithoutScope(address));
-
-    private (int Code, string Reason) Dispatch(AgentRequest request)
+    // A stop or a probe needs only the address. Text that is no address has started nothing, but a secret's value may
+    // have been another at the start.
+    private AgentResult WithInvalidParameters(AgentRequest request, AgentResult rejected)
     {
-        var (parameters, invalid) = VipParameters.Read(
-            request.Action == OperationName.Stop ? VipParameters.ForStop(request.Parameters) : request.Parameters);
-        if (parameters is null)
+        if (request.Action != OperationName.Stop && !request.IsProbe)
         {
-            return (6, invalid);
+            return rejected;
         }
 
+        var known = rejected with { WasRun = true };
+        if (VipParameters.ForStop(request.Parameters) is { } place)
+        {
+            var (code, reason) = Dispatch(request, place);
+            return known with { ExitCode = code, ExitReason = reason };
+        }
+
+        var text = request.Parameters.GetValueOrDefault("ip") ?? "";
+        lock (_gate)
+        {
+            return SecretChecks.IsReference(text) || request.Secrets.Contains(text)
+                || _held.ContainsKey(request.ResourceId)
+                ? rejected : known with { ExitCode = request.IsProbe ? OcfExit.NotRunning : OcfExit.Ok, ExitReason = "" };
+        }
+    }
+
+    private (int Code, string Reason) Dispatch(AgentRequest request, VipParameters parameters)
+    {
         if (request.Action is "validate-all")
         {
             return (0, "");
@@ -285,7 +306,7 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
         var (nic, prefix) = (parameters.Nic, parameters.Prefix);
         if (place is { Address.IsIPv6LinkLocal: true, Device: 0 } && nic is null)
         {
-            return (6, $"{place.Address} is a link-local address, so it needs an interface; set parameter nic");
+            return (5, $"the zone of {place.Address} names no interface of this host; set parameter nic");
         }
 
         if (place.RingAddresses().Contains(place.Address))

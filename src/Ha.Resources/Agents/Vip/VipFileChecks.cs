@@ -11,21 +11,9 @@ internal static class VipFileChecks
     {
         foreach (var primitive in VipParameters.PrimitivesOf(configuration))
         {
-            var values = primitive.Parameters.EffectiveValues();
-            if (!values.ContainsKey("ip")
-                || !ProviderSettings.Names.Concat(["announce", "lease", "peers"]).Any(values.ContainsKey))
-            {
-                continue;
-            }
-
             var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
-            var (parameters, error) = VipParameters.Read(values);
-            if (parameters is null)
-            {
-                var parts = error.Split("; ", 2);
-                diagnostics.Error("HA2184", at, $"'{primitive.Id}': {parts[0]}", parts.ElementAtOrDefault(1) ?? "");
-            }
-            else if (parameters.IsRouted && !HasFailureTimeout(configuration, primitive.Id))
+            var parameters = VipParameters.Read(primitive.Parameters.EffectiveValues()).Parameters;
+            if (parameters is { IsRouted: true } && !HasFailureTimeout(configuration, primitive.Id))
             {
                 diagnostics.Warning(
                     "HA2185", at,

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Resources.Agents.Vip.Provider;
@@ -16,6 +16,9 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
     /// <summary>The interface whose addresses the routing daemon is configured to advertise.</summary>
     public const string RoutedDevice = "ha0";
 
+    // IFNAMSIZ, without the terminating NUL.
+    private const int MaxNicLength = 15;
+
     // The kernel expires addresses at whole seconds, and a daemon restart takes about two.
     private static readonly TimeSpan s_shortestLease = TimeSpan.FromSeconds(5);
 
@@ -25,59 +28,69 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
     /// <summary>How a provider moves the address; null if none does.</summary>
     public ProviderSettings? Provider { get; init; }
 
-    /// <summary>Returns the parameters, or else an error message.</summary>
-    public static (VipParameters? Parameters, string Error) Read(ValueMap<string> values)
+    /// <summary>Returns the parameters, or null if the agent cannot use them; and all errors.</summary>
+    public static (VipParameters? Parameters, ValueList<ParameterError> Errors) Read(ValueMap<string> values)
     {
-        if (!IPAddress.TryParse(values.GetValueOrDefault("ip"), out var address))
-        {
-            return (null, $"parameter ip is '{SafeText.Of(values.GetValueOrDefault("ip") ?? "")}', which is not an IP address"
-                + $"{(values.GetValueOrDefault("ip")?.Contains('/', StringComparison.Ordinal) == true ? ". Remove the prefix length, and set it in the parameter cidr_netmask instead" : "")}");
-        }
-
-        var maxPrefix = address.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
-        var prefixText = values.GetValueOrDefault("cidr_netmask");
-        var prefix = maxPrefix;
-        if (prefixText is not null
-            && (!int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out prefix) || prefix < 1
-                || prefix > maxPrefix))
-        {
-            return (null, $"parameter cidr_netmask is '{SafeText.Of(prefixText)}'; expected 1 to {maxPrefix}");
-        }
-
+        var from = new ParameterParser(values);
+        var address = ReadAddress(from, values);
+        var prefix = ReadPrefix(from, values, address ?? IPAddress.IPv6Any);
         var lease = VipAgent.Lease;
         if (values.GetValueOrDefault("lease") is { } leaseText
             && (!IntervalText.TryParse(leaseText, out lease) || lease < s_shortestLease || lease > VipAgent.Lease))
         {
-            return (null, $"parameter lease is '{SafeText.Of(leaseText)}'; expected 5s to 120s. The lease is how long the kernel keeps the virtual IP if the ha daemon stops renewing it");
+            from.AddError("lease", "", "write a duration from 5s to 120s. The lease is how long the kernel keeps the virtual IP if the ha daemon stops renewing it");
         }
 
         var nic = values.GetValueOrDefault("nic");
-        var peers = values.GetValueOrDefault("peers")?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? [];
-        return values.GetValueOrDefault("announce")?.ToLowerInvariant() switch
+        if (nic is not null && (nic.Length is 0 or > MaxNicLength || nic.Any(one => one is '/' or ':' or <= ' ')))
         {
-            null or "arp" or "bgp" when ProviderSettings.Names.FirstOrDefault(values.ContainsKey) is { } name =>
-                (null, $"parameter {name} applies only to a provider's floating IP; remove it, or set announce = provider"),
-            null or "arp" or "provider" when peers.Length > 0 => (null, "parameter peers applies only to a routed address; remove it, or set announce = bgp"),
-            null or "arp" => (new VipParameters(address, prefixText is null ? null : prefix, nic, false, lease), ""),
-            "bgp" when prefix != maxPrefix => (null, $"parameter cidr_netmask is {prefix}, but announce = bgp advertises a single address; remove cidr_netmask"),
-            "bgp" or "provider" when address.IsIPv6LinkLocal => (null, $"{address} is a link-local address, which cannot be routed; use a global address"),
-            "bgp" => (new VipParameters(address, maxPrefix, nic ?? RoutedDevice, true, lease) { Peers = peers }, ""),
-            "provider" => ProviderSettings.Read(values) switch
-            {
-                ({ } provider, _) => (new VipParameters(address, prefix, nic, false, lease) { Provider = provider }, ""),
-                (_, var error) => (null, error),
-            },
-            var other => (null, $"parameter announce is '{SafeText.Of(other)}'; expected arp, bgp or provider"),
+            from.AddTolerated("nic", "no network interface can have this name", "write a name that 'ip link' shows, such as eth0");
+        }
+
+        var peers = values.GetValueOrDefault("peers")?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var announce = values.GetValueOrDefault("announce")?.ToLowerInvariant() ?? "arp";
+        CheckAnnouncement(from, values, announce, hasPeers: peers.Length > 0);
+        var provider = announce == "provider" ? ProviderSettings.Read(from, values) : null;
+        if (address is null)
+        {
+            return (null, from.Errors);
+        }
+
+        var bits = AddressText.BitsOf(address);
+        var parameters = announce switch
+        {
+            "bgp" => new VipParameters(address, bits, nic ?? RoutedDevice, true, lease) { Peers = peers },
+            "provider" => new VipParameters(address, prefix ?? bits, nic, false, lease) { Provider = provider },
+            _ => new VipParameters(address, prefix, nic, false, lease),
         };
+        if (parameters.IsRouted && prefix < bits)
+        {
+            from.AddError(
+                values.ContainsKey("cidr_netmask") ? "cidr_netmask" : "ip", "announce = bgp advertises a single address",
+                "remove the prefix length");
+        }
+
+        if (address.IsIPv6LinkLocal && announce is "bgp" or "provider")
+        {
+            from.AddError("ip", "a link-local address cannot be routed", "use a global address");
+        }
+        else if (address.IsIPv6LinkLocal && nic is null && !values["ip"].Contains('%'))
+        {
+            from.AddError("ip", "a link-local address needs an interface", "set the parameter nic");
+        }
+
+        return (from.IsUsable ? parameters : null, from.Errors);
     }
 
-    /// <summary>Returns the parameters without those for a provider. A stop does not need them, and a mistake in one
-    /// must not get the node fenced.</summary>
-    public static ValueMap<string> ForStop(ValueMap<string> values) =>
-        ProviderSettings.Names.Aggregate(
-            "provider".Equals(values.GetValueOrDefault("announce"), StringComparison.OrdinalIgnoreCase)
-                ? values.Remove("announce").Remove("peers") : values,
-            (rest, name) => rest.Remove(name));
+    /// <summary>Returns the address that a start with these parameters can have added; null if there is none. It is
+    /// read leniently, because a stored 10.0.0.070 may be running as 10.0.0.56.</summary>
+    public static IPAddress? AddressIn(ValueMap<string> values) =>
+        AddressText.ParseStored(values.GetValueOrDefault("ip")?.Split('/')[0]);
+
+    /// <summary>Returns only what identifies the address on a host, or null if there is no address. A mistake in
+    /// another parameter must not fail a stop, which would get the node fenced.</summary>
+    public static VipParameters? ForStop(ValueMap<string> values) => AddressIn(values) is { } address
+        ? new VipParameters(address, null, values.GetValueOrDefault("nic"), false, VipAgent.Lease) : null;
 
     /// <summary>Returns the <c>ha:vip</c> resources of a configuration, with their templates applied.</summary>
     public static IEnumerable<Primitive> PrimitivesOf(Configuration configuration) =>
@@ -94,4 +107,72 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
     /// <summary>True if the resource is part of a clone. For a routed address, that is anycast.</summary>
     public static bool IsCloned(Configuration configuration, string resource) =>
         configuration.Resources.OfType<Clone>().SelectMany(ResourceTree.Of).Any(one => one.Id == resource);
+
+    private static IPAddress? ReadAddress(ParameterParser from, ValueMap<string> values)
+    {
+        const string Fix = "write an address such as 192.0.2.10, 192.0.2.10/24 or 2001:db8::10";
+        from.Require("ip", Fix);
+        var (address, text) = (AddressIn(values), values.GetValueOrDefault("ip")?.Split('/')[0]);
+        if (address is null)
+        {
+            from.AddError("ip", $"this is not an IP address, because {AddressText.Problem(text)}", Fix);
+        }
+        else if (AddressText.ParseWithZone(text) is null)
+        {
+            from.AddTolerated("ip", $"this would be read as {address}, because {AddressText.Problem(text)}", Fix);
+        }
+        else if (address.AddressFamily == AddressFamily.InterNetwork ? address.GetAddressBytes()[0] is 0 or >= 224
+            : address.IsIPv6Multicast || address.IsIPv4MappedToIPv6 || address.Equals(IPAddress.IPv6Any))
+        {
+            from.AddTolerated("ip", "a host cannot have this address", "use an unused unicast address");
+        }
+
+        return address;
+    }
+
+    private static int? ReadPrefix(ParameterParser from, ValueMap<string> values, IPAddress address)
+    {
+        int? LengthOf(string name, string? text)
+        {
+            var length = AddressText.ParsePrefixLength(text, address);
+            if (text is not null && length is null or 0)
+            {
+                from.AddError(name, "", $"write a prefix length from 1 to {AddressText.BitsOf(address)}");
+            }
+
+            return length;
+        }
+
+        var inline = LengthOf("ip", values.GetValueOrDefault("ip")?.Split('/', 2).ElementAtOrDefault(1));
+        var separate = LengthOf("cidr_netmask", values.GetValueOrDefault("cidr_netmask"));
+        if (inline is not null && separate is not null && inline != separate)
+        {
+            from.AddError("ip", $"its prefix length contradicts cidr_netmask = {separate}", "remove one of the two");
+        }
+
+        return inline ?? separate;
+    }
+
+    private static void CheckAnnouncement(ParameterParser from, ValueMap<string> values, string announce, bool hasPeers)
+    {
+        if (announce is not ("arp" or "bgp" or "provider"))
+        {
+            from.AddError("announce", "", "write arp, bgp or provider");
+            return;
+        }
+
+        // The value is not shown, because it could contain a token.
+        if (announce != "provider" && ProviderSettings.Names.FirstOrDefault(values.ContainsKey) is { } name)
+        {
+            from.Add(new(name, $"{name} applies only to a provider's floating IP", "remove it, or set announce = provider")
+            {
+                IsForAnyValue = true,
+            });
+        }
+
+        if (announce != "bgp" && hasPeers)
+        {
+            from.AddConflict("peers", "this parameter applies only to a routed address", "remove it, or set announce = bgp");
+        }
+    }
 }

@@ -135,7 +135,8 @@ public sealed class BalancerFileTests
         foreach (var stored in (Configuration[])
             [configuration, Cluster(ClusterFileWriter.Write(configuration)).Configuration!])
         {
-            Assert.Equal((Read(More), ""), BalancerParameters.Read(Assert.Single(BalancerReport.Configured(stored))));
+            Assert.Equal(
+                Read(More), BalancerParameters.Read(Assert.Single(BalancerReport.Configured(stored))).Balancer);
         }
     }
 

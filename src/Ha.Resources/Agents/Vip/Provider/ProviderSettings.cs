@@ -1,3 +1,4 @@
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 
@@ -52,38 +53,35 @@ internal sealed record ProviderSettings(string Command, string? Token, ValueMap<
     /// <summary>The names of the <see cref="Parameters"/>.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Parameters.Select(one => one.Name)];
 
-    /// <summary>Returns the settings, or else an error message that does not contain the token.</summary>
-    public static (ProviderSettings? Settings, string Error) Read(ValueMap<string> values)
+    /// <summary>Returns the settings, and records their errors. No error contains the token.</summary>
+    public static ProviderSettings Read(ParameterParser from, ValueMap<string> values)
     {
         var (provider, token) = (values.GetValueOrDefault("provider") ?? "", values.GetValueOrDefault(TokenParameter));
         var choices = $"{string.Join(", ", Shipped)}, or the absolute path of a program, without arguments";
         var isShipped = Shipped.Contains(provider);
-        if (provider.Length == 0)
-        {
-            return (null, $"announce = provider needs the parameter provider; set it to {choices}");
-        }
-
-        // The value is not shown, because an argument could be a token.
         if (!IsProvider(provider))
         {
-            return (null, $"parameter provider is neither a known provider nor a path; expected {choices}");
+            // The value is not shown, because an argument could be a token.
+            from.Add(new(
+                "provider", provider.Length == 0 ? "announce = provider needs the parameter provider" : "provider is neither a known provider nor a path",
+                $"set it to {choices}"));
         }
 
         if (isShipped && string.IsNullOrEmpty(token))
         {
-            return (null, $"provider = {provider} needs an API token; store it with 'ha secret set {provider}', and set token = \"secret://{provider}\"");
+            from.Add(new(
+                TokenParameter, $"provider = {provider} needs an API token",
+                $"store it with 'ha secret set {provider}', and set token = \"secret://{provider}\""));
         }
 
         var interval = s_defaultInterval;
         if (values.GetValueOrDefault("provider_interval") is { } text && (!IntervalText.TryParse(text, out interval)
             || interval < s_shortestInterval || interval > s_longestInterval))
         {
-            return (null, $"parameter provider_interval is '{SafeText.Of(text)}'; expected 10s to 1h, because providers limit the rate of requests");
+            from.AddError("provider_interval", "", "write a duration from 10s to 1h, because providers limit the rate of requests");
         }
 
-        var (servers, error) = ReadServers(values.GetValueOrDefault("servers") ?? "");
-        return error.Length > 0
-            ? (null, error) : (new(isShipped ? ShippedPrefix + provider : provider, token, servers, interval), "");
+        return new(isShipped ? ShippedPrefix + provider : provider, token, ReadServers(from), interval);
     }
 
     /// <summary>True for the name of a shipped provider, and for an absolute path without arguments.</summary>
@@ -93,25 +91,27 @@ internal sealed record ProviderSettings(string Command, string? Token, ValueMap<
     /// <summary>Returns the provider's name or ID for a node.</summary>
     public string ServerOf(string node) => Servers.GetValueOrDefault(node) ?? node;
 
-    private static (ValueMap<string> Servers, string Error) ReadServers(string text)
+    private static ValueMap<string> ReadServers(ParameterParser from)
     {
         var servers = ValueMap<string>.Empty;
-        foreach (var entry in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        foreach (var entry in from.Items("servers"))
         {
             if (entry.Split('=', StringSplitOptions.TrimEntries) is not [[_, ..] node, [_, ..] server]
                 || entry.Any(char.IsControl))
             {
-                return (servers, $"parameter servers has the entry '{SafeText.Of(entry)}'; expected NODE=SERVER entries with commas between them, as in \"n1=web-1, n2=4711\"");
+                from.AddError("servers", $"the entry '{entry}' is not valid", "write NODE=SERVER entries with commas between them, as in \"n1=web-1, n2=4711\"");
+                break;
             }
 
             if (servers.ContainsKey(node) || servers.Values.Contains(server))
             {
-                return (servers, $"parameter servers lists '{SafeText.Of(servers.ContainsKey(node) ? node : server)}' twice; give each node its own server");
+                from.AddError("servers", $"'{(servers.ContainsKey(node) ? node : server)}' is listed twice", "give each node its own server");
+                break;
             }
 
             servers = servers.SetItem(node, server);
         }
 
-        return (servers, "");
+        return servers;
     }
 }
