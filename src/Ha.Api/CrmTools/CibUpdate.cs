@@ -123,7 +123,8 @@ internal static class CibUpdate
 
     private static ToolOutcome WithRevision(ToolContext context, Configuration next, List<CibChange> overrides)
     {
-        var file = ClusterFileReader.ReadText(ClusterFileWriter.Write(next), agents: context.Agents().Validation);
+        var agents = context.Agents().Validation with { Committed = context.Cib.Configuration };
+        var file = ClusterFileReader.ReadText(ClusterFileWriter.Write(next), agents: agents);
         if (file.Diagnostics.FirstOrDefault(one => one.Severity == Severity.Error) is { } error)
         {
             return Invalid(error.Message);

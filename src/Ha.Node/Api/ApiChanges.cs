@@ -122,8 +122,9 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
+        var agents = BuiltInAgents.Catalog.Validation with { Committed = node.View.Cib.Configuration };
         var file = ClusterFileReader.Read(
-            [("cluster.conf", body)], agents: BuiltInAgents.Catalog.Validation, cluster: NodeCompletion.NodesOf(node.View));
+            [("cluster.conf", body)], agents: agents, cluster: NodeCompletion.NodesOf(node.View));
 
         // Only admins may make this node run agents.
         file = ApiServer.RoleOf(context, node.View.Cib.Configuration) == AccessRole.Admin
@@ -297,7 +298,9 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         PolicyEngine.Plan(applied.Cib, now(), withReasons: change is CibChange.SetConfiguration);
         var why = WitnessRules.FencingRefusal(view.Cib, change)
             ?? WitnessRules.Refusal(view.Cib, applied.Cib, now()) ?? await WhyUnsupported(change, applied.Cib, cancel)
-            ?? ChangeGuard.WhyCleanupMustWait(view.Cib, change, now()) ?? DatabaseRecords.Refusal(view.Cib, change);
+            ?? ChangeGuard.WhyCleanupMustWait(view.Cib, change, now()) ?? DatabaseRecords.Refusal(view.Cib, change)
+            ?? (change is CibChange.SetConfiguration
+                ? BuiltInAgents.Catalog.Validation.Parameters.Refusal(view.Cib.Configuration, change) : null);
         if (why is not null)
         {
             return new ChangeOutcome.Fail(why);
