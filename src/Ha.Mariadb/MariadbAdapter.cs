@@ -220,6 +220,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
 
         if (status is null)
         {
+            await (isRunning && role == ServerRole.Standby ? _follower.ReportFullDisk(cancel) : Task.CompletedTask);
             var error = isRunning ? _server.LastError : _server.DataDirectory.ReadLastError(_server.Programs.ErrorLog);
             return view with { Problem = error, Divergence = _follower.DivergenceWhileDown(isRunning ? "" : error) };
         }

@@ -151,6 +151,20 @@ internal sealed class MariadbFollower(MariadbServer server, RelayLogRecovery rel
         await PublishState(cancel);
     }
 
+    /// <summary>Publishes that a silent server does not replicate, if its disk is full and the primary may go on
+    /// without it.</summary>
+    /// <remarks>The I/O thread waits for space with a lock that the status query needs. It stays connected, so the
+    /// primary's commits would wait for it.</remarks>
+    public async Task ReportFullDisk(CancellationToken cancel)
+    {
+        if (server.Settings.ContinuesWithoutReplicas && server.Disk().IsFull
+            && server.Facts.Record is { } record && record.Primary != server.Facts.Cluster.Self)
+        {
+            _isFollowing = false;
+            await PublishState(cancel);
+        }
+    }
+
     /// <summary>Stops receiving, and publishes that this node acknowledges no commits. MySQL would otherwise keep
     /// acknowledging, although its diverged data makes it ineligible for promotion.</summary>
     public async Task Hold(CancellationToken cancel)

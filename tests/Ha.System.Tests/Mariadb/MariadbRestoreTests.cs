@@ -45,6 +45,18 @@ public sealed class MariadbRestoreTests
         Assert.Equal(blocked.IsCompletedSuccessfully ? "8903" : "2", await farm.Ask("n2", "select count(*) from d.t"));
     }
 
+    [Fact, Requires(Need.Root, Need.Mariadb)]
+    public async Task Commits_go_on_without_a_replica_whose_disk_is_full()
+    {
+        // As a statement, the insert would fit into the last block of the relay log.
+        using var farm = await Start(smallDisk: "n2", option: "binlog_format=row");
+        await farm.Until("the replica", () => Task.FromResult(farm.Record is { Needed: 1, SyncStandbys: ["n2"] }));
+        SmallDisk.Fill(farm.DataOf("n2"));
+        await farm.Ask("n1", "insert into d.t select seq from d.seq_1_to_9000", seconds: 120);
+        Assert.Equal(0, farm.Record!.Needed);
+        Assert.Equal("9000", await farm.Ask("n1", "select count(*) from d.t"));
+    }
+
     [Fact, Requires(Need.Mariadb)]
     public async Task The_last_primary_returns_if_it_is_ready_before_the_replica_has_applied_its_log()
     {
