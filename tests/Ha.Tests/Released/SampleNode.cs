@@ -47,7 +47,7 @@ internal sealed class SampleNode : INodeGateway, IDisposable
 
     public NodeSettings Settings { get; }
 
-    /// <summary>The state after the last log entry, in the membership that status.json records for the first node.</summary>
+    /// <summary>The state after the last log entry, in the membership that status.json records.</summary>
     public ReplicaView View { get; private set; } = null!;
 
     /// <summary>The configuration of each revision as it was applied, without later changes such as a drain.</summary>
