@@ -42,7 +42,7 @@ internal static class BalancerParameters
             && BalancerSchema.Balancer.Keys.Any(key => key.Name == field.Name)
         select new NameValue(
             NameOf(field.Name),
-            field.Value is HoconScalar scalar ? scalar.Text
+            field.Value is HoconScalar scalar ? Plain(field.Name, scalar.Text)
                 : SectionValues.OneLine(CheckForms.Stored(field.Name, field.Value)),
             FileScope.OriginOf(field.At));
 
@@ -88,6 +88,9 @@ internal static class BalancerParameters
     private static string NameIn(string message, string id) => NameOf(
         BalancerSchema.Balancer.Keys.Select(key => key.Name)
             .Where(key => message.Contains($"{id}.{key}", StringComparison.Ordinal)).MaxBy(key => key.Length) ?? "");
+
+    private static string Plain(string key, string text) => key == "listen" && text.Split('/') is [var at, var protocol]
+        ? $"{at}/{protocol.ToLowerInvariant()}" : PlainSpelling.Of(BalancerSchema.Balancer, key, text);
 
     private static string NameOf(string key) => key.Replace('-', '_');
 }

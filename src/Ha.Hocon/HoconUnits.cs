@@ -154,14 +154,6 @@ public static partial class HoconUnits
         }
     }
 
-    /// <summary>Parses true, yes, on, false, no or off; null for any other text.</summary>
-    public static bool? Boolean(string text) => text switch
-    {
-        "true" or "yes" or "on" => true,
-        "false" or "no" or "off" => false,
-        _ => null,
-    };
-
     private static decimal? MillisecondsOf(string unit) => unit switch
     {
         "ns" or "nano" or "nanos" or "nanosecond" or "nanoseconds" => 0.000_001m,

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Ha.Databases;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux.Distributions;
 
@@ -245,5 +246,5 @@ internal sealed class MariadbCopy(MariadbServer server) : IServerCopy
     }
 
     private static IPAddress AddressOf(IClusterFacts cluster) =>
-        IPAddress.TryParse(cluster.AddressOf(cluster.Self), out var address) ? address : IPAddress.IPv6Any;
+        AddressText.ParseStored(cluster.AddressOf(cluster.Self)) ?? IPAddress.IPv6Any;
 }

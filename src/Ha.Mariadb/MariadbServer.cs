@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using Ha.Databases;
+using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Linux.Processes;
@@ -285,7 +286,7 @@ internal sealed class MariadbServer : DatabaseServer
         }
 
         var stopping = Control(sql => $"stop {sql.Replica} io_thread", cancel);
-        while (await IsSlow(stopping) && IPAddress.TryParse(LastStatus?.Source?.Host, out var primary))
+        while (await IsSlow(stopping) && AddressText.ParseStored(LastStatus?.Source?.Host) is { } primary)
         {
             ServerConnections.Abort(Process.Id, new IPEndPoint(primary, Settings.Port));
         }

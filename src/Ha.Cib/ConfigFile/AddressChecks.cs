@@ -20,6 +20,7 @@ public static class AddressChecks
     internal static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
         CheckNodeAddresses(configuration, diagnostics);
+        CheckSpelling(configuration, diagnostics);
         CheckDuplicates(configuration, diagnostics);
         SharedUnitChecks.Check(configuration, diagnostics);
     }
@@ -48,6 +49,30 @@ public static class AddressChecks
         from part in ResourceTree.Of(dependent).OfType<Primitive>()
         from address in VirtualAddresses.Of(configuration.WithTemplate(part))
         select address;
+
+    // These values may also be host names or have forms of their own, so only what would be misread is refused.
+    private static void CheckSpelling(Configuration configuration, DiagnosticList diagnostics)
+    {
+        var ofAgents =
+            from primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+                .Select(configuration.WithTemplate)
+            let name = s_parameters.GetValueOrDefault(primitive.Agent?.ToString() ?? "")
+            from pair in primitive.Parameters.SelectMany(set => set.Values)
+            where pair.Name == name
+            select (Owner: primitive.Id, Text: pair.Value ?? "", pair.Origin);
+        var ofNodes = configuration.Nodes
+            .SelectMany(node => node.Addresses, (node, text) => (node.Name, text, node.Origin));
+        foreach (var (owner, text, at) in ofAgents.Concat(ofNodes))
+        {
+            if (text.Contains('.') && text.All(letter => char.IsAsciiDigit(letter) || letter == '.')
+                && AddressText.Problem(text) is { } problem)
+            {
+                diagnostics.Error(
+                    "HA2011", new Position(at.File ?? "", at.Line, at.Column),
+                    $"'{owner}' has the invalid address '{text}': {problem}", "write four numbers from 0 to 255, without leading zeros");
+            }
+        }
+    }
 
     // A link-local address may repeat on other links, and one that a rule selects at another site.
     private static void CheckDuplicates(Configuration configuration, DiagnosticList diagnostics)

@@ -10,6 +10,8 @@ namespace Ha.InformationBase.ConfigFile;
 /// <param name="agents">The metadata and the parser of each agent.</param>
 public sealed class AgentParameterValidator(IReadOnlyList<(AgentMetadata Metadata, AgentParser Parser)> agents)
 {
+    internal IReadOnlyList<AgentMetadata> Metadata => [.. agents.Select(agent => agent.Metadata)];
+
     /// <summary>Returns why a change is refused, or null. This is for a configuration that need not come from a file,
     /// such as an earlier revision.</summary>
     public string? Refusal(Configuration committed, CibChange change)

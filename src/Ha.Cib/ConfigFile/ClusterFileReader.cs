@@ -50,6 +50,7 @@ public static class ClusterFileReader
         }
 
         var configuration = ReadRoot(new FileScope(root, "", context), context, agents?.Sections ?? []);
+        configuration = PlainSpelling.Of(configuration, agents?.Parameters.Metadata ?? []);
         cluster?.Check(configuration, context.Diagnostics);
 
         // After an error the file's own nodes are kept, so that each reference to a wrong name is not reported too.

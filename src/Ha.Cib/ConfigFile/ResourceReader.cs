@@ -124,7 +124,7 @@ internal static class ResourceReader
             Agent = AgentOf(id, agent, body),
             TemplateId = template,
             Parameters = body.Sets(
-                "params", $"{id}-params", null, agent is "ha:postgresql" or "" ? PostgresForms.AsText : null),
+                "params", $"{id}-params", null, field => ParameterAsText(agent, field)),
             Meta = MetaOf(id, body),
             Utilization = body.Sets("utilization", $"{id}-utilization", null),
             Operations = OperationsOf(id, body).ToValueList(),
@@ -133,6 +133,17 @@ internal static class ResourceReader
         body.RejectUnknownKeys(SchemaCatalog.Resource);
         return primitive;
     }
+
+    // The agent of a resource with a template is not known yet.
+    private static HoconField ParameterAsText(string agent, HoconField field) => (agent, field.Name, field.Value) switch
+    {
+        ("ha:postgresql" or "", "settings" or "hba", _) => PostgresForms.AsText(field),
+        ("ha:vip" or "ha:virtual-router" or "",
+            "peers" or "servers" or "addresses" or "more_addresses" or "unicast" or "track_resources" or "track_interfaces",
+            HoconArray { Items: var items }) when items.All(item => item.AsText() is not null) =>
+            field with { Value = HoconWriter.Text(string.Join(',', items.Select(item => item.AsText()))) },
+        _ => field,
+    };
 
     // Stores the limits, the check and the listed files as meta attributes instead of in fields of their own. Daemons
     // of older versions preserve unknown attributes but reject unknown fields.

@@ -156,16 +156,20 @@ public static class AgentMetadataChecks
         "boolean" when !IsBoolean(value) => "write true or false",
         // Some agents declare durations as integers, such as dampen = 5s.
         "integer" when !long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _)
-            && HoconUnits.TryDuration(value, "s", out _).Length > 0 =>
+            && !IsDuration(value) =>
             "write a whole number",
-        "second" when HoconUnits.TryDuration(value, "s", out _).Length > 0 => "write a number of seconds",
-        "time" when HoconUnits.TryDuration(value, "s", out _).Length > 0 => "write a duration",
+        "second" when !IsDuration(value) => "write a number of seconds",
+        "time" when !IsDuration(value) => "write a duration",
         "select" when !parameter.Words.IsEmpty && !parameter.Words.Contains(value, StringComparer.Ordinal) =>
             $"write one of: {string.Join(", ", parameter.Words)}",
         _ => "",
     };
 
     // Agents accept more spellings of booleans than HOCON does.
+    // The agent reads the text itself, and may know only the plain spellings.
+    private static bool IsDuration(string value) =>
+        HoconUnits.Duration(value, "s") is not null && HoconUnits.PlainDuration(value) == value;
+
     private static bool IsBoolean(string value) =>
         BooleanText.Parse(value) is not null;
 

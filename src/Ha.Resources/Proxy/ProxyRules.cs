@@ -1,4 +1,4 @@
-using System.Net;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Proxy;
 
@@ -53,12 +53,12 @@ internal static class ProxyRules
     private static bool Covers(string entry, Uri target)
     {
         var port = FormattableString.Invariant($":{target.Port}");
-        var host = entry.EndsWith(port, StringComparison.Ordinal) && !IPAddress.TryParse(entry.Trim('[', ']'), out _)
-            ? entry[..^port.Length] : entry;
-        if (IPAddress.TryParse(target.IdnHost, out var address))
+        var host = entry.EndsWith(port, StringComparison.Ordinal)
+            && AddressText.Parse(entry.Trim('[', ']')) is null ? entry[..^port.Length] : entry;
+        if (AddressText.ParseStored(target.IdnHost) is { } address)
         {
-            return host == "*" || (IPNetwork.TryParse(host, out var network) && network.Contains(address))
-                || (IPAddress.TryParse(host.Trim('[', ']'), out var listed) && listed.Equals(address));
+            return host == "*" || AddressText.ParseNetwork(host)?.Contains(address) is true
+                || address.Equals(AddressText.Parse(host.Trim('[', ']')));
         }
 
         return host == "*" || $".{target.IdnHost.TrimEnd('.')}".EndsWith(

@@ -14,8 +14,10 @@ public static class VirtualRouterChecks
     /// <summary>Checks all virtual routers in the configuration.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        var seen = new List<(Primitive Primitive, ClusterRouter Router)>();
-        var known = configuration.Resources.SelectMany(Ids).ToList();
+        var seen = new Dictionary<(int Vrid, string Interface), string>();
+        var known = configuration.Resources.SelectMany(Ids).ToHashSet();
+        var hasDevice = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Any(device => device.IsFencingDevice);
         foreach (var resource in configuration.Resources)
         {
             foreach (var primitive in ResourceTree.PrimitivesOutsideBundles(resource).Where(IsRouter))
@@ -30,9 +32,8 @@ public static class VirtualRouterChecks
                 if (Read(primitive) is { } router)
                 {
                     CheckNames(primitive, router, known, diagnostics);
-                    CheckFencing(configuration, primitive, router, diagnostics);
+                    CheckFencing(configuration, hasDevice, primitive, router, diagnostics);
                     CheckUniqueVrid(primitive, router, seen, diagnostics);
-                    seen.Add((primitive, router));
                 }
             }
         }
@@ -44,23 +45,22 @@ public static class VirtualRouterChecks
             : VirtualRouterParameters.Read(primitive.Id, primitive.Parameters.EffectiveValues()).Router;
 
     private static void CheckNames(
-        Primitive primitive, ClusterRouter router, List<string> known, DiagnosticList diagnostics)
+        Primitive primitive, ClusterRouter router, HashSet<string> known, DiagnosticList diagnostics)
     {
         var names = router.Tracks.Select(track => ("track_resources", track.ResourceId))
             .Concat(router.BoundTo.Length > 0 ? [("bound_to", router.BoundTo)] : []);
-        foreach (var (parameter, name) in names.Where(pair => !known.Contains(pair.Item2, StringComparer.Ordinal)))
+        foreach (var (parameter, name) in names.Where(pair => !known.Contains(pair.Item2)))
         {
             diagnostics.Error(
                 "HA2022", PlaceOf(primitive, parameter), $"'{primitive.Id}': {parameter} refers to '{name}', but there is no such "
-                + "resource", Suggestion.For(name, known));
+                + "resource", diagnostics.Suggest(name, known));
         }
     }
 
     private static void CheckFencing(
-        Configuration configuration, Primitive primitive, ClusterRouter router, DiagnosticList diagnostics)
+        Configuration configuration, bool hasDevice, Primitive primitive, ClusterRouter router,
+        DiagnosticList diagnostics)
     {
-        var hasDevice = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Any(
-            device => device.IsFencingDevice);
         if (router.Class == "fenced" && (!configuration.IsFencingEnabled || !hasDevice))
         {
             diagnostics.Error(
@@ -78,15 +78,15 @@ public static class VirtualRouterChecks
     }
 
     private static void CheckUniqueVrid(
-        Primitive primitive, ClusterRouter router, List<(Primitive Primitive, ClusterRouter Router)> seen,
+        Primitive primitive, ClusterRouter router, Dictionary<(int Vrid, string Interface), string> seen,
         DiagnosticList diagnostics)
     {
-        foreach (var (other, before) in seen.Where(pair => pair.Router.Router.Vrid == router.Router.Vrid
-            && pair.Router.Router.Interface == router.Router.Interface))
+        var key = (router.Router.Vrid, router.Router.Interface);
+        if (!seen.TryAdd(key, primitive.Id))
         {
             diagnostics.Error(
-                "HA2153", PlaceOf(primitive, "vrid"), $"'{primitive.Id}' and '{other.Id}' both use VRID "
-                + $"{before.Router.Vrid} on {before.Router.Interface}", "give each router a different vrid");
+                "HA2153", PlaceOf(primitive, "vrid"), $"'{primitive.Id}' and '{seen[key]}' both use VRID "
+                + $"{key.Vrid} on {key.Interface}", "give each router a different vrid");
         }
     }
 

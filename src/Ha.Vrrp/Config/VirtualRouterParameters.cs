@@ -36,7 +36,7 @@ public static class VirtualRouterParameters
             },
             new AgentParameter { Name = "track_interfaces", ShortDescription = "Interfaces that must be up on the active node" },
             Select("version", "VRRP version", "3", "2", "3"),
-            new AgentParameter { Name = "advertise_interval", Default = "1s", ShortDescription = "Time between advertisements, 10ms to 40950ms; whole seconds with VRRP version 2" },
+            new AgentParameter { Name = "advertise_interval", Type = "second", Default = "1s", ShortDescription = "Time between advertisements, 10ms to 40950ms; whole seconds with VRRP version 2" },
             new AgentParameter { Name = "down_after", Type = "integer", Default = "3", ShortDescription = "Number of missed advertisements after which a backup takes over" },
             new AgentParameter { Name = "virtual_mac", Type = "boolean", Default = "false", ShortDescription = "Use the VRRP virtual MAC address instead of the interface's MAC address" },
             new AgentParameter { Name = "unicast", ShortDescription = "Addresses of all routers, including this host, for unicast advertisements; multicast is used if unset" },
@@ -55,7 +55,7 @@ public static class VirtualRouterParameters
                 + "Applies only with this agent's default class = free (any node may hold them); with class = bound or fenced, the node always releases them", "keep", "keep", "yield"),
             new AgentParameter
             {
-                Name = "grant_length", Default = "30s",
+                Name = "grant_length", Type = "second", Default = "30s",
                 ShortDescription = "Length (1s to 120s) of the promoted node's lease on the virtual IPs. The node's ha daemon keeps renewing the lease; "
                     + "if the daemon hangs or exits, the node releases the virtual IPs when the lease ends. Applies only with this agent's parameter class = fenced",
             },
@@ -64,7 +64,7 @@ public static class VirtualRouterParameters
                 Name = "announcements", Type = "integer", Default = "5",
                 ShortDescription = "Number of gratuitous ARPs to send when the router becomes active, 1 to 10",
             },
-            new AgentParameter { Name = "announce_refresh", Default = "0", ShortDescription = "Interval at which the active router repeats gratuitous ARPs; 0 for never" },
+            new AgentParameter { Name = "announce_refresh", Type = "second", Default = "0", ShortDescription = "Interval at which the active router repeats gratuitous ARPs; 0 for never" },
         ],
         Actions =
         [

@@ -1,6 +1,7 @@
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Node;
 using Ha.Node.Settings;
 using Ha.Policy.Scheduling.Unpack;
 using Ha.Vrrp.Config;
@@ -90,11 +91,39 @@ public sealed class SpellingTests
                 settings.LeaveTimeout.TotalSeconds));
     }
 
+    [Theory]
+    [InlineData("ha:vip", "ip = 10.0.0.5, announce = BGP, lease = 10 Seconds, peers = [10.0.0.1, 10.0.0.2]", "10.0.0.5 bgp 10s 10.0.0.1,10.0.0.2")]
+    [InlineData("ha:vip", "ip = 10.0.0.5, announce = bgp, lease = 60S", "10.0.0.5 bgp 60S")]
+    [InlineData("ha:virtual-router", "vrid = 1, interface = eth0, addresses = [\"10.0.0.5/24\"], virtual_mac = True, advertise_interval = 500MS, class = Free", "1 eth0 10.0.0.5/24 true 500ms free")]
+    public void The_parameters_of_a_built_in_agent_are_stored_as_every_release_reads_them(
+        string agent, string written, string stored)
+    {
+        var configuration = Valid($"resources.a {{ agent = \"{agent}\", params {{ {written} }} }}, clones.c {{ of = a, meta.promotable = true }}");
+        var values = ResourceIndex.PathTo(configuration, "a")[0].Parameters[0].Values;
+        Assert.Equal(stored, string.Join(' ', values.Select(pair => pair.Value)));
+    }
+
+    [Fact]
+    public void A_balancer_is_stored_plainly()
+    {
+        var configuration = Valid("balancers.b { listen = \"10.0.0.5:80/TCP\", persistence = 5M, source-hash = True, servers.s.address = 10.0.0.9 }");
+        var values = ResourceIndex.PathTo(configuration, "b")[0].Parameters[0].Values;
+        Assert.Equal(["10.0.0.5:80/tcp", "5m", "true"], values.Take(3).Select(pair => pair.Value));
+    }
+
+    [Theory]
+    [InlineData("resources.a { agent = \"ocf:heartbeat:IPaddr2\", params.ip = 10.88.0.070 }")]
+    [InlineData("resources.a { agent = \"ha:vip\", params.ip = 10.88.0.070 }")]
+    [InlineData("nodes.n1.addresses = [10.88.0.070]")]
+    public void An_address_that_would_be_read_as_octal_is_refused(string text) => Assert.Contains(
+        ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation).Diagnostics,
+        one => one.Severity == Severity.Error && one.Message.Contains("leading zero", StringComparison.Ordinal));
+
     private static string Resource(string setting) => $"resources.a {{ agent = \"ocf:lab:a\", {setting} }}";
 
     private static Configuration Valid(string text)
     {
-        var file = ClusterFileReader.ReadText(text);
+        var file = ClusterFileReader.ReadText(text, agents: BuiltInAgents.Catalog.Validation);
         Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
         return file.Configuration;
     }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.NetworkInformation;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Vip;
 
@@ -54,7 +55,7 @@ internal static class AnnouncementCodec
         header[6] = Icmpv6;
         header[7] = HopLimit;
         address.GetAddressBytes().CopyTo(header[8..]);
-        IPAddress.Parse("ff02::1").GetAddressBytes().CopyTo(header[24..]);
+        AddressText.Parse("ff02::1")!.GetAddressBytes().CopyTo(header[24..]);
         var message = header[Ipv6HeaderBytes..];
         message[0] = 136;
         message[4] = (byte)(OverrideFlag | (isRouter ? RouterFlag : 0));

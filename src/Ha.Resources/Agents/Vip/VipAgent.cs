@@ -64,7 +64,7 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
             .. ProviderSettings.Parameters,
             new AgentParameter
             {
-                Name = "lease", Default = "120s",
+                Name = "lease", Type = "second", Default = "120s",
                 ShortDescription = "The lifetime (5s to 120s) of the IP address, which the ha daemon keeps renewing. If the daemon hangs or is down, the kernel removes the address when this time is up",
             },
         ],

@@ -72,8 +72,7 @@ internal static class VipFileChecks
     }
 
     public static bool HasFailureTimeout(Configuration configuration, string id) =>
-        configuration.Resources.SelectMany(ResourceTree.Of)
-            .Where(resource => ResourceTree.Of(resource).Any(one => one.Id == id))
+        ResourceIndex.PathTo(configuration, id)
             .Select(resource => resource.Meta).Append(configuration.ResourceDefaults)
             .Any(meta => meta.FindFirst("failure-timeout") is not null);
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Vip;
 
@@ -47,13 +48,12 @@ public readonly record struct VrrpAddress(UInt128 Bits, bool IsIpv6)
         return Read(octets[..count]);
     }
 
-    /// <summary>Parses an address such as 192.0.2.1 or fe80::1. Returns false for invalid text, scope IDs and
-    /// abbreviated IPv4 forms.</summary>
+    /// <summary>Parses an address such as 192.0.2.1 or fe80::1. Returns false for invalid text, scope IDs, and
+    /// IPv4 forms that are abbreviated or have leading zeros.</summary>
     public static bool TryParse(string text, out VrrpAddress address)
     {
         address = default;
-        if (!IPAddress.TryParse(text, out var parsed) || text.Contains('%', StringComparison.Ordinal)
-            || (parsed.AddressFamily == AddressFamily.InterNetwork && text.Split('.').Length != Ipv4Bytes))
+        if (AddressText.Parse(text) is not { } parsed)
         {
             return false;
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.Vip.Bgp;
 
@@ -28,7 +29,7 @@ internal static class FrrReplies
                    && mode.GetString()!.StartsWith("Restart", StringComparison.Ordinal))
            {
                Address = isUp && Find(neighbor.Value, "hostForeign") is { ValueKind: JsonValueKind.String } host
-                   && IPAddress.TryParse(host.GetString(), out var address) ? address.ToString() : "",
+                   && AddressText.ParseWithZone(host.GetString()) is { } address ? address.ToString() : "",
                Configured = Families(neighbor.Value, isNegotiated: false),
                DelaysUpdates = Find(neighbor.Value, "minBtwnAdvertisementRunsTimerMsecs")
                    is { ValueKind: JsonValueKind.Number } interval && interval.GetDouble() > 0,
@@ -53,7 +54,7 @@ internal static class FrrReplies
     public static List<IPNetwork> SentFor(string json, IPAddress address) =>
     [
         .. Properties(Find(Parse(json), "advertisedRoutes"))
-            .Select(route => IPNetwork.TryParse(route.Name, out var network) ? network : (IPNetwork?)null)
+            .Select(route => AddressText.ParseNetwork(route.Name))
             .OfType<IPNetwork>().Where(network => network.Contains(address)),
     ];
 

@@ -28,8 +28,8 @@ internal sealed record BgpSession(
     public bool IsStalled { get; init; }
 
     /// <summary>True if the text is the session's name or its neighbor's address.</summary>
-    public bool Is(string peer) => peer == Name || (IPAddress.TryParse(peer, out var wanted)
-        && IPAddress.TryParse(Address.Length > 0 ? Address : Name, out var own) && wanted.Equals(own));
+    public bool Is(string peer) => peer == Name || (AddressText.ParseStored(peer) is { } wanted
+        && wanted.Equals(AddressText.ParseStored(Address.Length > 0 ? Address : Name)));
 }
 
 /// <summary>What the host's routing daemon reports.</summary>
@@ -76,7 +76,7 @@ internal sealed record BgpState(string Daemon, IReadOnlyList<BgpSession> Session
 
         var nodes = configuration.Nodes.SelectMany(node => node.Addresses)
             .Concat(MemberList.Of(configuration)?.Members.SelectMany(member => member.Addresses) ?? [])
-            .Where(text => IPAddress.TryParse(text, out _)).ToList();
+            .Where(text => AddressText.ParseStored(text) is not null).ToList();
         return Sessions.Where(session => !nodes.Exists(session.Is)).ToList() is [_, ..] routers
             ? this with { Sessions = routers } : this;
     }

@@ -45,7 +45,7 @@ internal sealed record ProviderSettings(string Command, string? Token, ValueMap<
         },
         new()
         {
-            Name = "provider_interval", Default = "30s", IsReloadable = true,
+            Name = "provider_interval", Type = "second", Default = "30s", IsReloadable = true,
             ShortDescription = "With announce = provider, how often (10s to 1h) the node with the address asks the provider where it is. Other nodes ask a quarter as often",
         },
     ];
