@@ -55,7 +55,7 @@ public sealed class RandomFaultTests
 
     [Fact, Requires(Need.RandomHosts)]
     public void Mariadb_on_a_pair_survives_random_faults() =>
-        Survive("maria-pair", seed: 3, rounds: 3, DeadPrimary, LastPrimaryReboots);
+        Survive("maria-pair", seed: 3, rounds: 3, DeadPrimary, LastPrimaryReboots, "0:full-root:b:20");
 
     [Fact]
     public void Redis_survives_random_faults() => Survive("redis", seed: 81, rounds: 5);
