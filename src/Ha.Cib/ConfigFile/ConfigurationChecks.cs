@@ -50,7 +50,7 @@ internal static class ConfigurationChecks
             from colocation in configuration.Constraints.OfType<ColocationConstraint>()
             where Score.TryParse(colocation.Score ?? "", out var score) && score.Value > 0
             let tops = ConstraintContent.NamesIn(colocation)
-                .Select(name => ResourceIndex.PathTo(configuration, name).LastOrDefault()).ToList()
+                .Select(name => ResourceIndex.PathTo(configuration, name) is [.., var top] ? top : null).ToList()
             from clone in tops.Where(top => top is Clone { IsPromotable: true })
             from other in tops.Where(top => top is Primitive or Group)
             where !ServiceSet.FollowsPromotable(configuration, other.Id)
