@@ -6,7 +6,7 @@ namespace Ha.InformationBase.ConfigFile;
 /// <summary>Chooses the spelling in which a value is stored where the CIB keeps the user's text. A plain spelling
 /// stays, so that applying an unchanged file restarts nothing. Any other becomes a plain one, which every release
 /// reads.</summary>
-internal static class PlainSpelling
+public static class PlainSpelling
 {
     /// <summary>Returns a value in a plain spelling, or unchanged if it is invalid.</summary>
     public static string Of(ValueKind? kind, string text) => kind switch

@@ -232,8 +232,7 @@ internal static class FeatureLevels
             HoconUnits.Duration(value, "s") is not null && !value.TrimEnd('m', 's', 'h').All(char.IsAsciiDigit),
         "advertise_interval" or "grant_length" or "announce_refresh" or "silence_timeout" or "drain_timeout" or "max_lag" =>
             HoconUnits.PlainDuration(value) != value,
-        "virtual_mac" or "preempt" or "foreign" =>
-            BooleanText.Parse(value) is not null && value is not ("true" or "false" or "yes" or "no" or "on" or "off"),
+        "virtual_mac" or "preempt" or "foreign" => PlainSpelling.Of(ValueKind.Boolean, value) != value,
         _ => false,
     };
 

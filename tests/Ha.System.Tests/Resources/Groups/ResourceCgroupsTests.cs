@@ -132,7 +132,15 @@ public sealed class ResourceCgroupsTests : IDisposable
     public async Task A_stop_names_the_processes_that_it_leaves_and_operations_leave_no_cgroups()
     {
         var pids = _folder.File("pids");
-        _folder.Ocf("leaky", $"[ $1 = stop ] && exit 0\nsleep 1000 > /dev/null 2>&1 &\necho $! >> {pids}\n");
+
+        // A monitor has no barrier, so it may run for a moment before it is in its cgroup.
+        _folder.Ocf("leaky", $"""
+            [ $1 = stop ] && exit 0
+            until grep -q {_name} /proc/$$/cgroup; do :; done
+            sleep 1000 > /dev/null 2>&1 &
+            echo $! >> {pids}
+            until grep -qx sleep /proc/$!/comm; do :; done
+            """);
         foreach (var action in (string[])["start", "monitor", "monitor", "monitor"])
         {
             Assert.Equal(0, (await Run("leaky", action, s_patience)).ExitCode);
