@@ -111,7 +111,7 @@ public sealed class CurrentStatusTests(Browser browser)
     [Fact, Requires(Need.Chromium)]
     public async Task On_a_phone_a_long_failure_is_shown_once_and_the_remedy_is_in_view()
     {
-        var cluster = await PaperCluster.Start(Shop.Configuration);
+        var cluster = await PaperCluster.Start($"{Shop.Configuration}\nresources.app.meta.keep-retrying = false");
         cluster.Failure = "the unit failed with result exit-code: nginx: [emerg] unknown directive \"lisen\" in "
             + "/etc/nginx/sites-enabled/shop:12; nginx: configuration file /etc/nginx/nginx.conf test failed";
         cluster.Failing.UnionWith(["start app alpha", "start app beta", "start app gamma"]);
