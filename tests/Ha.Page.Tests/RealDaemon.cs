@@ -39,6 +39,10 @@ internal sealed class RealDaemon : IAsyncDisposable
         {
             daemon.Install();
             await daemon.Restart();
+
+            // A file that is applied before the member list exists gets no nodes, and the editor would regenerate it.
+            await daemon.Until(async () =>
+                (await daemon.Run("records", "list")).Text.Contains("cluster-members", StringComparison.Ordinal));
             daemon.Write("cluster.conf", configuration);
             await daemon.Reach("apply", daemon.PathOf("cluster.conf"), "--no-agents", "--yes");
             await daemon.Reach("conditions", "ack", "fencing-disabled", "--reason", "one node");

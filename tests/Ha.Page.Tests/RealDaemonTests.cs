@@ -61,7 +61,8 @@ public sealed class RealDaemonTests(Browser browser)
 
         await daemon.Revoke("vera");
         await page.SignIn(admin);
-        Assert.Equal(Configuration, await page.OpenEditor());
+        var file = await page.OpenEditor();
+        Assert.True(file == Configuration, file);
         await page.Editor().FillAsync(masked);
         await page.PreviewFile();
         await Expect(page.Locator(".file .tried")).ToContainTextAsync("'password' of resource app contains *****");
