@@ -47,6 +47,20 @@ public static class DatabaseFileChecks
         }
     }
 
+    /// <summary>Warns of <c>when_alone = go-on</c> where one failure would leave a replica. For a pair it is the usual
+    /// choice, which <c>ha init</c> makes.</summary>
+    public static void CheckWhenAlone(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
+    {
+        if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone
+            && primitive.Parameters.FindFirst("synchronous") is not { Value: "off" }
+            && Witnesses.OtherNodes(configuration).Count > 2)
+        {
+            Warn(
+                "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue while no replica is connected, and such commits exist only on the primary",
+                "set when_alone = wait to block commits until a replica is connected, or accept that a failover can lose them", diagnostics);
+        }
+    }
+
     /// <summary>Returns the migration-threshold that applies to a database, unless it sets no limit.</summary>
     public static NameValue? FiniteThreshold(Configuration configuration, string id)
     {

@@ -23,13 +23,7 @@ internal static class PostgresFileChecks
                     + "or make commits wait for a standby with synchronous = quorum (PostgreSQL's quorum commit)", diagnostics);
             }
 
-            if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
-            {
-                DatabaseFileChecks.Warn(
-                    "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue while no standby is connected, and such commits exist only on the primary",
-                    "set when_alone = wait to block commits until a standby is connected, or accept that a failover can lose them", diagnostics);
-            }
-
+            DatabaseFileChecks.CheckWhenAlone(configuration, primitive, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

@@ -28,7 +28,9 @@ public sealed class SafetyCheckTests
     [InlineData("pgdata = /d", Clone, Power + "\nrsc-defaults.requires = unfencing", "HA2139")]
     [InlineData("pgdata = /d, synchronous = off", Clone, Power, "HA2131")]
     [InlineData("pgdata = /d, synchronous = off, max_loss = 1000", Clone, Power, "")]
-    [InlineData("pgdata = /d, when_alone = go-on", Clone, Power, "HA2132")]
+    [InlineData("pgdata = /d, when_alone = go-on", Clone, Power, "")]
+    [InlineData("pgdata = /d, when_alone = go-on", Clone, Power + "\nnodes.c { id = 3, witness = true }", "")]
+    [InlineData("pgdata = /d, when_alone = go-on", Clone, Power + "\nnodes.c.id = 3", "HA2132")]
     [InlineData("pgdata = /d", Clone, "cluster.properties.fencing-enabled = false", "HA2133")]
     [InlineData("pgdata = /d", "", Power, "HA2134")]
     public void What_loses_data_is_warned_of(string parameters, string clones, string fencing, string expected)
