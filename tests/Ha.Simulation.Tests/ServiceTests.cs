@@ -90,6 +90,19 @@ public sealed class ServiceTests : IDisposable
         Within(5, () => Service.ServesClients);
     }
 
+    [Theory]
+    [InlineData("resources.vip.params.ip = 10.0.0.101", 3)]
+    [InlineData("resources.other.agent = \"ocf:heartbeat:Dummy\"", 2)]
+    public void A_corrected_address_ends_a_start_that_waits_for_its_check(string change, int starts)
+    {
+        const string Alone = LongTimeout + "nodes.n1.attributes.standby = on\n";
+        Start(2, Alone).Break(ServiceFault.Errors, "n2");
+        Within(15, () => Starts == 2);
+        _scene.Apply(Recipe + Alone + change);
+        _scene.Wait(8);
+        Assert.Equal(starts, Starts);
+    }
+
     [Fact]
     public void A_hang_at_the_end_of_the_min_healthy_time_is_seen_before_a_procedure_continues()
     {

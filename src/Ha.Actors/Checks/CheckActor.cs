@@ -195,16 +195,15 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
         _memories[id] = MemoryOf(id) with { Answered = failure, HasStarted = true, Confirmed = null };
         _changed.Remove(id);
         _watches.Remove(id);
-        Continue(new Start(start, Context.Now, Context.Now, CheckStreak.None, isRestart));
+        Continue(new Start(start, _cib.Configuration, Context.Now, Context.Now, CheckStreak.None, isRestart));
     }
 
-    // The administrator may correct or remove the check, or disable or move the resource, while a start waits.
+    // The administrator may correct or remove the check while a start waits.
     private void Continue(Start start)
     {
         var id = IdOf(start.Of);
         if (CheckAttributes.Of(_cib.Configuration).GetValueOrDefault(id) is not { } check
-            || MetaAttributes.Of(_cib.Configuration, id, "target-role") == "Stopped"
-            || CheckRules.IsMovingAway(_cib, ports.Config.Self, id))
+            || StartRules.IsSuperseded(start.Configuration, _cib, ports.Config.Self, id))
         {
             End(start.Of, start.Of.Result);
             return;
@@ -270,7 +269,8 @@ public sealed class CheckActor(IActorRef replica, IActorRef executor, NodePorts 
     private sealed record Checked(Watch Watch, ProbeResult Result, TimeSpan BeganAt);
 
     private sealed record Start(
-        UnconfirmedResult Of, TimeSpan BeganAt, TimeSpan MonitoredAt, CheckStreak Streak, bool IsRestart);
+        UnconfirmedResult Of, Configuration Configuration, TimeSpan BeganAt, TimeSpan MonitoredAt, CheckStreak Streak,
+        bool IsRestart);
 
     private sealed record StartChecked(Start Start, ServiceCheck Check);
 

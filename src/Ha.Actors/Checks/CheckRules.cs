@@ -81,12 +81,6 @@ internal static class CheckRules
         request is { Action: OperationName.Start } or { Action: OperationName.Monitor, Interval.Ticks: > 0 }
         && CheckAttributes.Of(configuration).ContainsKey(InstanceId.ResourceOf(request.ResourceId));
 
-    /// <summary>True if a move to another node was requested for the resource or its service.</summary>
-    public static bool IsMovingAway(Cib cib, string self, string id) => cib.Status.Moves.Any(move =>
-        (move.ToNode is { } to ? to != self : move.FromNodes.Contains(self))
-        && ServiceSet.Of(cib.Configuration, move.ResourceId) is { IsClone: false } set
-            && set.Members.Any(one => one.Id == id));
-
     public static bool IsRunning(AgentResult result) => result is
     {
         Status: OperationStatus.Done,

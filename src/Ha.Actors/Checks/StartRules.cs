@@ -70,6 +70,20 @@ internal static class StartRules
         where entry is { Interval.Ticks: > 0, Status: OperationStatus.Done }
         select (bool?)(entry.ExitCode is OcfExit.Degraded or OcfExit.DegradedPromoted)).Max();
 
+    /// <summary>True if the administrator has made a waiting start pointless: the resource is disabled or is to move,
+    /// or it or an active member of its service has other parameters now, such as a corrected address.</summary>
+    /// <param name="began">The configuration when the start began to wait.</param>
+    public static bool IsSuperseded(Configuration began, Cib cib, string self, string id)
+    {
+        static (AgentName?, ValueMap<string>)? DefinitionOf(Configuration configuration, string id) =>
+            ServiceSet.Of(configuration, id)?.Members.FirstOrDefault(one => one.Id == id) is { } member
+                ? (member.Agent, member.Parameters.EffectiveValues()) : null;
+        return MetaAttributes.Of(cib.Configuration, id, "target-role") == "Stopped" || IsMovingAway(cib, self, id)
+            || (ServiceSet.Of(began, id)?.Members ?? [])
+                .Where(one => one.Id == id || ActivityChecks.On(cib.Status.Find(self), one.Id) == Activity.Started)
+                .Any(one => DefinitionOf(began, one.Id) != DefinitionOf(cib.Configuration, one.Id));
+    }
+
     /// <summary>Returns the result of the start, or null to keep waiting.</summary>
     public static AgentResult? Judge(WaitingStart start, ServiceCheck check, StartMemory memory, Cib cib, string self)
     {
@@ -98,6 +112,11 @@ internal static class StartRules
         return isOverdue && HasReadyStandby(cib, self, id)
             ? Failed($"a restart did not repair it within {ended.Took.TotalSeconds:0} s, and another node is ready") : null;
     }
+
+    private static bool IsMovingAway(Cib cib, string self, string id) => cib.Status.Moves.Any(move =>
+        (move.ToNode is { } to ? to != self : move.FromNodes.Contains(self))
+        && ServiceSet.Of(cib.Configuration, move.ResourceId) is { IsClone: false } set
+        && set.Members.Any(one => one.Id == id));
 
     private static bool RunsElsewhere(Cib cib, string self, string id) => cib.Status.Nodes.Any(node => node.Name != self
         && node.History.Any(
