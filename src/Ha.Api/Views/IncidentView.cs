@@ -22,7 +22,11 @@ internal static class IncidentView
         var losses = new Dictionary<string, List<TimedEvent>>();
         foreach (var one in timed)
         {
-            if (one.IsOfNode)
+            if (one.Event.Code == EventCodes.ClusterRestarted)
+            {
+                ForgetOutlived(losses, one.At);
+            }
+            else if (one.IsOfNode)
             {
                 AddNodeEvent(one, losses, open.Values);
             }
@@ -45,7 +49,14 @@ internal static class IncidentView
             .Where(one => !one.WasFalseAlarm).Select(one => one.ToReply())];
     }
 
-    // The first incident of each service after a blackout has begun with it. Both lists are in the order of time.
+    // The cluster ran on without such a node, so that loss is not the cause of the starts after the restart.
+    private static void ForgetOutlived(Dictionary<string, List<TimedEvent>> losses, DateTimeOffset restartedAt) =>
+        losses.Keys
+            .Where(node => losses[node].Exists(one => one.Event.Code == EventCodes.NodeLost && one.At < restartedAt))
+            .ToList().ForEach(node => losses.Remove(node));
+
+    // Dates each service's first incident after a blackout from the start of that blackout. Both lists are sorted by
+    // time.
     private static void DateBack(List<IncidentTimeline> incidents, List<TimedEvent> events)
     {
         var (later, dated) = (new Queue<IncidentTimeline>(incidents), new HashSet<string>());
