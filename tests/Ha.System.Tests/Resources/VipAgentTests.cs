@@ -37,6 +37,8 @@ public sealed class VipAgentTests
         }
 
         using var agent = new VipAgent();
+        Assert.Equal(5, await Code(agent, "start", "ip=10.66.0.255"));
+        Assert.Equal(0, await Code(agent, "stop", "ip=10.66.0.255"));
         Assert.Equal(0, await Code(agent, "start", $"ip={Old}"));
         await OwnNamespace.Say("/usr/bin/ip", "-4", "addr", "flush", "dev", "v0");
         Assert.Equal(0, await Code(agent, "stop", $"ip={Old}"));

@@ -450,7 +450,10 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
             if (name is not null ? device.Name == name
                 : place.Device != 0 ? Netlink.IndexOf(device.Name) == place.Device : network is not null)
             {
-                return (device, network?.PrefixLength ?? maxPrefix, "");
+                var prefix = network?.PrefixLength ?? maxPrefix;
+                return VipChecks.IsBroadcast(place.Address, prefix)
+                    ? (null, 0, $"{place.Address} is the broadcast address of {device.Name}; set parameter ip to an unused address")
+                    : (device, prefix, "");
             }
         }
 

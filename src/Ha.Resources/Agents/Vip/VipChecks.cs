@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using Ha.Resources.Linux.Rtnetlink;
@@ -57,6 +58,11 @@ internal static class VipChecks
 
         return new IPNetwork(new IPAddress(bytes), prefix);
     }
+
+    /// <summary>True for the last address of an IPv4 subnet. A /31 has no broadcast address (RFC 3021).</summary>
+    public static bool IsBroadcast(IPAddress address, int prefix) =>
+        address.AddressFamily == AddressFamily.InterNetwork && prefix < 31
+        && (~BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes()) << prefix) == 0;
 
     /// <summary>Returns the address without its IPv6 scope ID, so that it can be compared with the kernel's address
     /// list.</summary>

@@ -70,6 +70,11 @@ internal sealed record VipParameters(IPAddress Address, int? Prefix, string? Nic
                 "remove the prefix length");
         }
 
+        if (announce == "arp" && prefix is { } length && VipChecks.IsBroadcast(address, length))
+        {
+            from.AddTolerated("ip", $"this is the broadcast address of its /{length} subnet", "use an unused unicast address");
+        }
+
         if (address.IsIPv6LinkLocal && announce is "bgp" or "provider")
         {
             from.AddError("ip", "a link-local address cannot be routed", "use a global address");
