@@ -42,6 +42,13 @@ internal static class RiskyChanges
             ? $"{node} would be fenced, because ha is stopped there while resources still run. Start ha on {node} first" : null;
     }
 
+    // An address can have a prefix length or several spellings, and a directory a trailing slash.
+    private static IEnumerable<(string Name, string Value)> HeldBy(Primitive primitive) =>
+        from pair in primitive.Parameters.EffectiveValues()
+        where s_exclusiveParameters.Contains(pair.Key)
+        let address = pair.Key == "ip" ? VirtualAddresses.In(pair.Value).FirstOrDefault() : null
+        select (pair.Key, address?.ToString() ?? Path.TrimEndingDirectorySeparator(pair.Value));
+
     // The new resource would be probed before the old one has stopped, and would take the old one's state for its own.
     // A pure rename is recognized as such.
     private static string? WhyNotHandedOver(Cib cib, Configuration next, long now)
@@ -50,14 +57,13 @@ internal static class RiskyChanges
             [.. ServiceSet.AllOf(one).SelectMany(set => set.Members)
                 .Where(member => ServiceSet.Of(other, member.Id) is null)];
         var added = Only(next, cib.Configuration)
-            .SelectMany(one => one.Parameters.EffectiveValues(), (one, pair) => (Resource: one, pair.Key, pair.Value))
-            .Where(one => s_exclusiveParameters.Contains(one.Key))
-            .ToLookup(one => (one.Key, one.Value), one => one.Resource);
+            .SelectMany(HeldBy, (one, held) => (Resource: one, Held: held))
+            .ToLookup(one => one.Held, one => one.Resource);
         return (
             from old in Only(cib.Configuration, next)
             let values = old.Parameters.EffectiveValues()
-            from pair in values
-            from heir in added[(pair.Key, pair.Value)]
+            from pair in HeldBy(old)
+            from heir in added[pair]
             where (heir.Agent, heir.Parameters.EffectiveValues()) != (old.Agent, values)
             from node in cib.Status.Nodes
             where ActivityChecks.On(node, old.Id) == Activity.Started
