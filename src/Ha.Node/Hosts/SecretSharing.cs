@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Threading.Channels;
 using Ha.Api.Replies;
+using Ha.Hocon;
 using Ha.Node.Settings;
 using Ha.Resources.Secrets;
 
@@ -96,7 +97,7 @@ internal sealed class SecretSharing(
     public async Task<HostAnswer[]> Set(HostRequest request, IReadOnlyList<string> nodes, CancellationToken cancel)
     {
         var name = request.Name;
-        if (SecretStore.Validate(name, request.Value ?? "-") is { Length: > 0 } invalid)
+        if (Refusal(request) is { Length: > 0 } invalid)
         {
             return [new HostAnswer(settings.Name, HostAnswer.Failed, invalid)];
         }
@@ -164,7 +165,7 @@ internal sealed class SecretSharing(
     public static HostAnswer SetLocal(SharedSecretFile file, string node, HostRequest request)
     {
         var (name, value) = (request.Name, request.Value);
-        var error = SecretStore.Validate(name, value ?? "-");
+        var error = Refusal(request);
         var isChanged = error.Length == 0
             && (value is null ? file.IsLocal(name) : !file.Has(name, value) || !file.IsLocal(name));
         error = isChanged && !request.IsDryRun ? file.SetLocal(name, value) : error;
@@ -172,6 +173,10 @@ internal sealed class SecretSharing(
             ? new HostAnswer(node, HostAnswer.Failed, error)
             : new HostAnswer(node, HostAnswer.KeptLocal) { Changed = isChanged };
     }
+
+    private static string Refusal(HostRequest request) => request.Value == EmbeddedSecrets.Mask
+        ? $"{EmbeddedSecrets.Mask} is the mask that ha shows in place of a secret, so nothing was stored. Enter the real value."
+        : SecretStore.Validate(request.Name, request.Value ?? "-");
 
     private async Task TellWitnesses(CancellationToken cancel)
     {

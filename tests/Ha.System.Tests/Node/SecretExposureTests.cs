@@ -112,6 +112,14 @@ public sealed class SecretExposureTests : IDisposable
         }
     }
 
+    [Theory, InlineData("*****", HostAnswer.Failed), InlineData("a*****", HostAnswer.KeptLocal)]
+    public void The_mask_is_not_stored_as_a_secret(string value, string expected)
+    {
+        var request = new HostRequest(HostRequestKind.SetSecret) { Name = "ipmi", Value = value };
+        Assert.Equal(expected, SecretSharing.SetLocal(new SharedSecretFile(_directory), "n1", request).State);
+        Assert.Equal(expected != HostAnswer.Failed, File.Exists($"{_directory}/secrets/ipmi"));
+    }
+
     [Fact]
     public void A_shared_secret_replaces_only_its_own_earlier_value_unless_it_is_forced()
     {
