@@ -104,7 +104,7 @@ public sealed class MixedVersionTests : IDisposable
     private Lab Up(int hosts, Engine engine, Build build)
     {
         File.Copy($"{Repository.Root}/tests/Ha.Lab.Tests/mixed/ha", $"{_selector}/ha");
-        // A cluster in which every node has this build converts its keys, and then refuses the released build.
+        // A cluster in which every node has this build raises its level, and the released build then refuses it.
         Array.ForEach(s_hosts, host => Select(host, host == 3 ? Build.Released : build));
         Environment.SetEnvironmentVariable(ProgramVariable, _selector);
         return Lab.Up(hosts, engine);

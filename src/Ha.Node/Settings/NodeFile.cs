@@ -53,7 +53,7 @@ internal static class NodeFile
         new("fence-folder", "The directory of fence agents",
             "/usr/sbin", Kind.Path,
             (settings, value) => settings with { FenceDirectory = value }),
-        new("agent-environment", "An optional file with NAME=VALUE lines, such as https_proxy, for the environment of OCF agents, init scripts, fence agents and the programs of floating IPs",
+        new("agent-environment", "An optional file with NAME=VALUE lines, such as https_proxy, for the environment of OCF agents, init scripts, fence agents and the programs of floating IPs. The daemon uses its proxy",
             "/etc/ha/agents.env", Kind.Path,
             (settings, value) => settings with { EnvironmentFile = value }),
         new("tool-folder", "The directory in which the ha daemon creates symlinks for the Pacemaker tools that agents call, such as crm_attribute",
