@@ -17,7 +17,7 @@ public sealed record ChangeResult(string Version, string Rejection = "")
 /// on any node keeps it from the servers that do not have it yet.</summary>
 public static class ChangeRules
 {
-    // A replica of an earlier release reports no result.
+    // A replica may never report a result.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
 
     // A member may never replicate, because it is drained or has no server.

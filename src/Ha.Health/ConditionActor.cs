@@ -10,12 +10,11 @@ namespace Ha.Health;
 /// <summary>The external dependencies of a <see cref="ConditionActor"/>.</summary>
 /// <param name="Incarnation">Identifies this run of the daemon.</param>
 /// <param name="Observe">Plans for a view at a cluster time. That can be slow, so it runs outside the actor.</param>
-/// <param name="MayRecord">Returns true if all members can read the records of conditions.</param>
 /// <param name="HasLostQuorum">Returns true if the gap since this node's last epoch is unusually long.</param>
 /// <param name="ReportLocally">Sends the event and the alert of a node without quorum.</param>
 internal sealed record ConditionPorts(
-    string Incarnation, Func<ReplicaView, long, Task<HealthInput>> Observe, Func<Cib, bool> MayRecord,
-    Func<bool> HasLostQuorum, Action<ConditionChange> ReportLocally);
+    string Incarnation, Func<ReplicaView, long, Task<HealthInput>> Observe, Func<bool> HasLostQuorum,
+    Action<ConditionChange> ReportLocally);
 
 /// <summary>Reports the beginning and the end of each lasting condition, as <see cref="ConditionMachine"/> decides. It
 /// works on the coordinator, on a node without quorum, and on one that still follows an outage from that
@@ -45,7 +44,7 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private bool IsRecording => _view is { IsCoordinator: true } && ports.MayRecord(_view.Cib);
+    private bool IsRecording => _view is { IsCoordinator: true };
 
     private bool IsResponsible => _view is { IsActive: false } || IsRecording || _reportedLocally.Count > 0;
 

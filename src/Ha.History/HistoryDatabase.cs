@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Ha.History.Migrations;
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
@@ -176,8 +177,7 @@ internal abstract class HistoryDatabase
 
         public override string IdOf(string stream) => $"{server.Owner}/{stream}";
 
-        // Akka.Persistence.Sql would create the table with a message column of 255 bytes and without an index, as it
-        // did for earlier releases. Such a table is widened in place, which keeps its rows.
+        // Akka.Persistence.Sql would create the table with a message column of 255 bytes and without an index.
         public override string Prepare()
         {
             using var connection = Open(toWrite: true);
@@ -191,17 +191,7 @@ internal abstract class HistoryDatabase
                     writer_uuid VARCHAR(128))
                 """;
             command.ExecuteNonQuery();
-            command.CommandText =
-                """
-                SELECT count(*) FROM information_schema.columns WHERE table_schema = DATABASE()
-                    AND table_name = 'journal' AND column_name = 'message' AND data_type = 'longblob'
-                """;
-            if (command.ExecuteScalar() is not > 0L)
-            {
-                command.CommandText = "ALTER TABLE journal MODIFY message LONGBLOB NOT NULL";
-                command.ExecuteNonQuery();
-            }
-
+            NarrowJournal.Widen(command);
             try
             {
                 command.CommandText = "CREATE INDEX journal_by_stream ON journal(persistence_id, sequence_number)";

@@ -7,13 +7,11 @@ namespace Ha.Lab.Tests;
 
 /// <summary>The builds of earlier releases. Each is built once from the git history, into a directory with the name of
 /// its commit under artifacts/released, or under HA_RELEASED_BUILDS. It holds the program and ha.deb.</summary>
-/// <remarks>tests/runner/prepare.py reads the two commits from this file.</remarks>
+/// <remarks>tests/runner/prepare.py reads the commit from this file.</remarks>
 internal static class ReleasedBuild
 {
     /// <summary>The last release.</summary>
     public const string Commit = "156496b";
-
-    public const string BeforeNodeKeys = "eee7e06";
 
     private const string Variable = "HA_RELEASED_BUILDS";
 

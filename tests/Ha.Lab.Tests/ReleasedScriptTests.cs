@@ -34,10 +34,6 @@ public sealed class ReleasedScriptTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
-    [InlineData("2ef3fd3", Engine.Corosync)]
-    [InlineData("adef640", Engine.Embedded)]
-    [InlineData("eee7e06", Engine.Embedded)]
-    [InlineData("33feb6f", Engine.Embedded)]
     [InlineData("156496b", Engine.Embedded)]
     public void A_script_for_a_release_keeps_working(string release, Engine engine)
     {
@@ -57,7 +53,7 @@ public sealed class ReleasedScriptTests : IDisposable
             return;
         }
 
-        var differences = File.ReadLines(path).Chunk(2).SelectMany(step => Replay(lab, release, step[0], step[1]))
+        var differences = File.ReadLines(path).Chunk(2).SelectMany(step => Replay(lab, step[0], step[1]))
             .ToList();
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
@@ -69,28 +65,16 @@ public sealed class ReleasedScriptTests : IDisposable
         _ => [s_stableFields.Contains(path[1..]) ? $"{path}={node}".Replace(' ', '_') : path],
     };
 
-    private IEnumerable<string> Replay(Lab lab, string release, string line, string recorded)
+    private IEnumerable<string> Replay(Lab lab, string line, string recorded)
     {
         var (facts, output) = Run(lab, line);
-        var (note, isEarly) = (line.Split("  # ").ElementAtOrDefault(1) ?? "", release is "2ef3fd3" or "adef640");
-        var expected = recorded.Trim().Split(' ');
-        var effects = expected.Where(fact => fact.StartsWith('@'));
-        var warning = note.Split("differs: ").ElementAtOrDefault(1);
-        if (note == "repaired" && release == "eee7e06")
-        {
-            expected = ["exit=0", .. effects];
-        }
-        else if (warning is not null && isEarly)
-        {
-            expected = [.. effects];
-        }
-
+        var (expected, warning) = (recorded.Trim().Split(' '), line.Split("  # prints: ").ElementAtOrDefault(1));
         if (expected.Except(facts).ToList() is [_, ..] missing)
         {
             yield return $"{line}: lacks {string.Join(' ', missing)}, and has {string.Join(' ', facts.Except(expected))}\n{output}";
         }
 
-        if (warning is not null && !isEarly && !output.Contains(warning, StringComparison.Ordinal))
+        if (warning is not null && !output.Contains(warning, StringComparison.Ordinal))
         {
             yield return $"{line}: does not warn\n{output}";
         }

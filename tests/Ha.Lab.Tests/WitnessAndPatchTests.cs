@@ -22,13 +22,6 @@ public sealed class WitnessAndPatchTests
     [Fact, Requires(Need.Lab, Need.ManualHosts)]
     public void Three_hosts_that_are_patched_together_reboot_in_turn() => Play("patchday", []);
 
-    [Theory, FromRelease(ReleasedBuild.BeforeNodeKeys), Requires(Need.Lab, Need.ManualHosts)]
-    public void The_previous_release_with_a_witness_upgrades_and_converts_its_keys_under_load(string commit)
-    {
-        var (code, output) = Lab.Script("convert", ["--name", Lab.NewPrefix(), $"{ReleasedBuild.Prepare(commit)}/ha.deb"]);
-        Assert.True(code == 0, $"from {commit}: {output}");
-    }
-
     [Theory, FromRelease(ReleasedBuild.Commit), Requires(Need.Lab, Need.ManualHosts)]
     public void The_last_release_upgrades_with_apt_under_load_and_fails_over_while_mixed(string commit) =>
         Restart("--old", $"{ReleasedBuild.Prepare(commit)}/ha.deb");

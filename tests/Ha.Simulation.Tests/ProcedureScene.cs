@@ -23,13 +23,13 @@ internal sealed class ProcedureScene : IDisposable
     private readonly Dictionary<(string Host, int Incarnation), TimeSpan> _requestedAt = [];
     private readonly HashSet<(string Host, int Incarnation)> _proposing = [];
     private readonly Dictionary<string, int> _copies = [];
-    private readonly string _older;
+    private readonly string _silent;
     private int _requests;
 
-    /// <param name="older">A node that publishes the level of a release without procedures.</param>
-    public ProcedureScene(string older = "")
+    /// <param name="silent">A node that has not published its level.</param>
+    public ProcedureScene(string silent = "")
     {
-        _older = older;
+        _silent = silent;
         Scene = new Scene(3, isEmbedded: true, lostAfter: LostAfterOption.Default, hasProcedures: true);
         Cluster.Procedures!.Clients.Add(Client);
         Scene.Apply("""
@@ -103,7 +103,8 @@ internal sealed class ProcedureScene : IDisposable
 
     private IEnumerable<CibChange?> Reports(SimulatedHost host, ReplicaView view)
     {
-        yield return ReportRules.Pending(view, FeatureLevels.Attribute, host.Name == _older ? "2" : "3");
+        yield return host.Name == _silent ? null
+            : ReportRules.Pending(view, FeatureLevels.Attribute, $"{FeatureLevels.Current}");
         if (DatabaseView.Find(view.Cib, "db") is not { } database)
         {
             yield break;

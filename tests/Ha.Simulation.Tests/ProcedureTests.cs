@@ -69,9 +69,9 @@ public sealed class ProcedureTests
 
     [Theory]
     [InlineData(Leave), InlineData(Patch), InlineData(Restart), InlineData(Reclone)]
-    public void Another_node_drives_if_the_coordinator_is_older(string key)
+    public void Another_node_drives_if_the_coordinator_has_not_reported(string key)
     {
-        using var world = Started(key, older: "n1");
+        using var world = Started(key, silent: "n1");
         Assert.Equal((true, "n2"), (world.Cluster["n1"].View!.IsCoordinator, world.Driver));
         List<string> phases = [];
         world.Scene.Until(() =>
@@ -83,10 +83,10 @@ public sealed class ProcedureTests
         AssertEffect(world, key);
     }
 
-    [Theory, InlineData(""), InlineData("n1")]
-    public void A_stop_moves_nothing_and_fences_nobody(string older)
+    [Fact]
+    public void A_stop_moves_nothing_and_fences_nobody()
     {
-        using var world = Started(Stop, older);
+        using var world = Started(Stop);
         world.Scene.Stays(() => world.Scene.Where("web") is "n3" or "", seconds: 30);
         Assert.All(world.Cluster.Hosts, host => Assert.True(host.Daemon is null && host.Truth.Running.Count == 0));
         world.Cluster.Boot("n1");
@@ -245,9 +245,9 @@ public sealed class ProcedureTests
         Assert.True(world.Send("n3", "start", second) is { Procedure: null, Code: ExitCode.Refused });
     }
 
-    private static ProcedureScene Started(string key, string older = "")
+    private static ProcedureScene Started(string key, string silent = "")
     {
-        var world = new ProcedureScene(older);
+        var world = new ProcedureScene(silent);
         world.Scene.Commit(new CibChange.RequestMove("dbs", "n1", "", world.Scene.Now));
         world.Scene.Stays(() => true, seconds: 5);
         var decision = world.Send("n3", "start", key, timeout: 300);

@@ -61,7 +61,7 @@ ROOTS = {
     "benchmarks": (DEBIAN_12,),
 }
 # The constants of ReleasedBuild.cs that name the releases which an area upgrades from.
-RELEASES = {"lab": ["Commit"], "databases": ["Commit"], "witness": ["BeforeNodeKeys", "Commit"]}
+RELEASES = {"lab": ["Commit"], "databases": ["Commit"], "witness": ["Commit"]}
 
 
 def debian_packages(areas: Iterable[str]) -> list[str]:

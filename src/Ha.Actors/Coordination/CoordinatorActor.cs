@@ -229,8 +229,7 @@ public sealed class CoordinatorActor(
         var now = Now;
         var changes = TransitionMachine.Next(
             order => PlanOf(view.Cib, now, order), view.Cib, $"T{TransitionNumber(view)}", view.CommitIndex, view.Self,
-            now, ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null,
-            limitsProbes: !mayBatchProbes(view.Cib));
+            now, ref running, isSpared: node => DiskFailureRules.SparedUntil(view, node, Context.Now, now) is not null);
         return changes.AddRange(Reassignments(view)).AddRange(
             CoordinatorRules.CompletedRequests(() => PlanOf(view.Cib, now), view.Cib, now, running));
     }

@@ -15,7 +15,10 @@ public sealed partial class ExecutorActor
     private int RunningProbes => _running.Values.Count(one => one.Entry.IsProbe);
 
     // A probe's timeout runs while it waits for the processor, and a probe that times out causes a stop.
-    private int ProbeLimit => Math.Min(ProbesPerCore * _ports.Cores, LimitStage.MaxProbesPerNode);
+    // Without a limit, the first probes of a large cluster would start thousands of processes at once.
+    private const int MaxProbes = 32;
+
+    private int ProbeLimit => Math.Min(ProbesPerCore * _ports.Cores, MaxProbes);
 
     // The stops of a node without quorum must not wait for the probes of other resources.
     private bool MayRunProbe => _localCib is not null || RunningProbes < ProbeLimit;

@@ -23,7 +23,7 @@ public sealed partial class ExecutorActor
         }
         else if (_results.CanBatch(change) && !Timers.IsTimerActive(timer))
         {
-            var wait = s_waitPerProbe * Math.Min(awaited, LimitStage.MaxProbesPerNode);
+            var wait = s_waitPerProbe * Math.Min(awaited, MaxProbes);
             Timers.After(timer, new ExecutorMessage.ResultsDue(), wait);
         }
     }

@@ -21,7 +21,7 @@ namespace Ha.Actors.Execution;
 /// </remarks>
 public static class ResultRules
 {
-    /// <summary>The result of a start or a promotion on a witness, which only an older release would request.</summary>
+    /// <summary>The result of a start or a promotion on a witness, which a coordinator never requests.</summary>
     public static readonly AgentResult OnWitness =
         new(OperationStatus.Done, OcfExit.NotInstalled, "the agent was not run, because this node is a witness, which only votes and runs no resources", TimeSpan.Zero);
 

@@ -71,7 +71,7 @@ public static class FenceRaceRules
     /// later.</summary>
     public static bool Loses(Cib cib, string self, string target)
     {
-        // Both nodes must reach the same result, and older releases miss a promoted instance that a probe found.
+        // Both nodes must reach the same result, and 1.1 counts this way while versions differ. Remove this in 1.3.
         var promoted = NodeVersions.AreEqual(cib.Status) ? OcfExit.RunningPromoted : OcfExit.Ok;
         int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
             .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)

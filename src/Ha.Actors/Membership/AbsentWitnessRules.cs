@@ -40,7 +40,7 @@ public static class AbsentWitnessRules
             return null;
         }
 
-        // An older release would undo the first change before the second is made.
+        // 1.1 changes nothing while versions differ, and would undo a change. Remove this in 1.3.
         if (!NodeVersions.AreEqual(cib.Status))
         {
             return null;

@@ -92,7 +92,7 @@ public abstract record ClusterMessage
     public sealed record Digest(string View, long Epoch, long Index, string Value) : ClusterMessage;
 
     /// <summary>A message that a node sends to check that the engine still delivers its own messages back to
-    /// it. The number is its monotonic clock in milliseconds, or a counter in release 1.0.</summary>
+    /// it. The number is its monotonic clock in milliseconds.</summary>
     public sealed record Echo(long Number) : ClusterMessage;
 
     /// <summary>A best-effort message to the daemon on one node. It is not written to the log.</summary>

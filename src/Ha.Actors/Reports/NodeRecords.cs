@@ -10,9 +10,6 @@ namespace Ha.Actors.Reports;
 /// <summary>Declares the transient attributes in which a daemon describes its own host.</summary>
 public static class NodeRecords
 {
-    /// <summary>By this, releases without a feature level recognize level 2, and 1.0 allows a restart.</summary>
-    public const string CompletesRestarts = "#ha-completes-restarts";
-
     /// <summary>Pacemaker is running. The value is the path of its own crm_attribute.</summary>
     public const string Pacemaker = "#pacemaker-running";
 
@@ -27,6 +24,9 @@ public static class NodeRecords
 
     /// <summary>An event that the node has observed without quorum.</summary>
     public const string LocalEvent = "#local-event";
+
+    // Nothing reads it, but 1.1 publishes it, also on a witness. Remove this in 1.3.
+    private const string CompletesRestarts = "#ha-completes-restarts";
 
     /// <summary>A witness may write only what describes itself. The time zone, for one, affects other nodes.</summary>
     public static IReadOnlyList<RecordKind> Kinds { get; } =

@@ -7,19 +7,6 @@ namespace Ha.Actors.Transition;
 /// migration-limit. The rest start when a running operation finishes.</summary>
 public static class LimitStage
 {
-    /// <summary>The number of probes that may run on one node. Without a limit, the first probes of a large cluster
-    /// would start thousands of processes at once.</summary>
-    public const int MaxProbesPerNode = 32;
-
-    /// <summary>Returns the operations without the probes that exceed the limit, in their original order. Only
-    /// the executors of older releases need this, because they have no limit of their own.</summary>
-    internal static List<GraphAction> WithinProbeLimit(List<GraphAction> operations, PendingWork pending)
-    {
-        var probes = new Dictionary<string, int>(pending.Probes, StringComparer.Ordinal);
-        return [.. operations.Where(operation => operation is not { Task: OperationName.Monitor, Interval.Ticks: 0 }
-            || (probes[operation.Node] = probes.GetValueOrDefault(operation.Node) + 1) <= MaxProbesPerNode)];
-    }
-
     /// <summary>Returns the operations that fit within the limits, in their original order.</summary>
     /// <param name="operations">The operations that are ready.</param>
     /// <param name="graph">The graph, which carries the limits.</param>

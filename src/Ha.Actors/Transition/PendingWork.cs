@@ -25,11 +25,6 @@ internal sealed class PendingWork
                     if (entry.Status == OperationStatus.Pending)
                     {
                         _ids.Add(entry.TransitionKey);
-                        if (entry is { Operation: OperationName.Monitor, Interval.Ticks: 0 })
-                        {
-                            Probes[state.Name] = Probes.GetValueOrDefault(state.Name) + 1;
-                        }
-
                         _ = entry.Interval == TimeSpan.Zero
                             ? _operations.TryAdd((history.ResourceId, state.Name), entry)
                             : _recurring.TryAdd((entry.OperationKey, state.Name), entry);
@@ -38,9 +33,6 @@ internal sealed class PendingWork
             }
         }
     }
-
-    /// <summary>The number of pending probes, by node.</summary>
-    public Dictionary<string, int> Probes { get; } = new(StringComparer.Ordinal);
 
     /// <summary>True if any non-recurring operation is pending.</summary>
     public bool HasOperations => _operations.Count > 0;

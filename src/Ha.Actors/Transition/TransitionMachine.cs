@@ -38,10 +38,9 @@ public static class TransitionMachine
     /// <param name="now">The cluster time in Unix seconds.</param>
     /// <param name="running">The transition in progress, which this method updates or replaces.</param>
     /// <param name="isSpared">Returns true for a node whose fencing must not be requested yet.</param>
-    /// <param name="limitsProbes">False if every executor limits its own probes.</param>
     public static ValueList<CibChange> Next(
         Func<ValueList<string>, Plan> plan, Cib cib, string transition, long index, string self, long now,
-        ref RunningTransition running, Func<string, bool>? isSpared = null, bool limitsProbes = true)
+        ref RunningTransition running, Func<string, bool>? isSpared = null)
     {
         var pending = new PendingWork(cib);
         var isNew = !running.CanContinue(cib, now);
@@ -80,7 +79,6 @@ public static class TransitionMachine
         var operations = OnePerResource(ready);
         if (resumed is null)
         {
-            operations = limitsProbes ? LimitStage.WithinProbeLimit(operations, pending) : operations;
             operations = LimitStage.Within(operations, running.Graph, cib);
         }
 

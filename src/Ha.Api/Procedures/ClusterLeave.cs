@@ -12,7 +12,7 @@ namespace Ha.Api.Procedures;
 /// <summary>The cluster's part of <c>ha cluster leave</c>: the node's daemon shuts down as usual, and the node is then
 /// removed by the rules of <c>ha node remove</c>.</summary>
 /// <remarks>Nodes that leave at the same time must not end the quorum. Each is first marked, and the quorum is then
-/// checked without all marked nodes. The command of the previous release uses the same mark.</remarks>
+/// checked without all marked nodes.</remarks>
 internal sealed class ClusterLeave() : ProcedureKind("cluster-leave", Node)
 {
     public const string Queued = "queued", StopDaemon = "stop-daemon", Remove = "remove";
@@ -34,7 +34,7 @@ internal sealed class ClusterLeave() : ProcedureKind("cluster-leave", Node)
 
         if (node != input.View.Self && !ProcedureRules.CanDrive(cib, node))
         {
-            return Refuse($"{node} is offline, or runs an older version of ha. Run 'ha cluster leave' on that host, or 'ha node remove {node}' here.");
+            return Refuse($"{node} is offline. Run 'ha cluster leave' on that host, or 'ha node remove {node}' here.");
         }
 
         if (ShutdownRules.LeaveRefusal(cib, list, Present(cib), node) is { Length: > 0 } refusal)

@@ -22,7 +22,7 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     public const string Begin = "begin", StopResources = "stop-resources", MarkNodes = "mark-nodes";
     public const string StopDaemons = "stop-daemons";
 
-    private const string Nodes = "nodes", Daemons = "daemons", IsMixed = "mixed";
+    private const string Nodes = "nodes", Daemons = "daemons";
     private const int ExitTimeoutSeconds = 120;
 
     public static ClusterStop Stop { get; } = new(ProcedureNames.ClusterStop, isDissolving: false);
@@ -62,9 +62,9 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     }
 
     public override ProcedureStep? NextHere(HealthInput input, Procedure procedure, OwnHost host) =>
-        procedure.Phase == StopDaemons && procedure.Value(IsMixed).Length == 0
+        procedure.Phase == StopDaemons
         && procedure.Words(Daemons).Any(daemon => daemon.StartsWith(host.Incarnation, StringComparison.Ordinal))
-            ? Stopping(procedure, [input.View.Self]) : null;
+            ? new(Next: null) { Stop = new DaemonStop([input.View.Self], procedure.Words(Nodes), isDissolving) } : null;
 
     public override IEnumerable<CibChange> Undo(Cib cib, Procedure procedure)
     {
@@ -138,27 +138,15 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
             return Enter(procedure, StopResources, [.. option, .. marked.Select(node => SetMark(node, null))]);
         }
 
-        var older = marked.Where(node => !ProcedureRules.CanDrive(cib, node));
         return Enter(
-            WithDaemons(cib, procedure).With(IsMixed, older), StopDaemons,
+            WithDaemons(cib, procedure), StopDaemons,
             [.. marked.Select(node => SetMark(node, $"{input.Now}")), .. RemoveOption(cib, procedure)]);
     }
 
-    // The daemon of an older release does not stop by itself. The driver then asks all daemons, or none if it cannot
-    // reach them all, because the last ones need quorum for their clean shutdown.
-    private ProcedureStep? AwaitDaemons(HealthInput input, Procedure procedure)
-    {
-        var remaining = Remaining(input.Cib, procedure);
-        if (input.Now - procedure.ChangedAt > ExitTimeoutSeconds + (2 * input.View.DetectionTime.TotalSeconds))
-        {
-            return Fail(procedure, ExitCode.TimedOut, $"All resources are stopped, but ha has not stopped on {string.Join(", ", remaining)}. Check 'journalctl -u ha' there.");
-        }
-
-        return procedure.Value(IsMixed).Length > 0 ? Stopping(procedure, remaining) : null;
-    }
-
-    private ProcedureStep Stopping(Procedure procedure, List<string> nodes) =>
-        new(Next: null) { Stop = new DaemonStop(nodes, procedure.Words(Nodes), isDissolving) };
+    private ProcedureStep? AwaitDaemons(HealthInput input, Procedure procedure) =>
+        input.Now - procedure.ChangedAt > ExitTimeoutSeconds + (2 * input.View.DetectionTime.TotalSeconds)
+            ? Fail(procedure, ExitCode.TimedOut, $"All resources are stopped, but ha has not stopped on {string.Join(", ", Remaining(input.Cib, procedure))}. Check 'journalctl -u ha' there.")
+            : null;
 
     private static Procedure WithDaemons(Cib cib, Procedure procedure) =>
         procedure.With(Nodes, Present(cib)).With(Daemons, Present(cib).Select(node => DaemonOf(cib, node)));

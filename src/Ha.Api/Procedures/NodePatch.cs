@@ -58,11 +58,6 @@ internal sealed class NodePatch() : ProcedureKind(ProcedureNames.NodePatch, Node
             return Refuse($"--within must be at least {ShortestLimitSeconds}s, because it includes the drain and five seconds of a healthy cluster.", ExitCode.Usage);
         }
 
-        if (input.View.IsRestricted && WitnessPatch.WhyUnsupported(input.Cib) is { } unsupported)
-        {
-            return Refuse(unsupported);
-        }
-
         if (ProcedureRules.Of(input.Cib).Exists(one => one.Key == wanted.Key && one.IsActive))
         {
             return Refuse($"An earlier 'ha node patch' has not finished on {node}. Wait for it with 'ha procedures wait {wanted.Key}', or cancel it.");

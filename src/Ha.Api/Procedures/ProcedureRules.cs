@@ -42,10 +42,10 @@ internal static class ProcedureRules
     public static bool IsDriver(ReplicaView view) => view.Epoch is EpochState.Active active
         && active.Members.Prepend(active.Coordinator).FirstOrDefault(node => CanDrive(view.Cib, node)) == view.Self;
 
-    /// <summary>Returns true if a node's daemon has joined, and its release has procedures.</summary>
+    /// <summary>Returns true if a node's daemon has joined, and has published its level.</summary>
     public static bool CanDrive(Cib cib, string node) =>
         cib.Status.Find(node) is { IsProcessUp: true } state
-        && FeatureLevels.PublishedBy(state) >= FeatureLevels.Procedures;
+        && FeatureLevels.PublishedBy(state) >= FeatureLevels.Oldest;
 
     /// <summary>Returns how many seconds remain until <see cref="Due"/> can return a step, or null for never.</summary>
     public static long? SecondsUntilWork(ReplicaView view, long now)

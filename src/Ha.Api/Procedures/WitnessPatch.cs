@@ -23,14 +23,6 @@ internal static class WitnessPatch
     public static bool IsRestricted(Cib cib, string node) =>
         MemberList.Of(cib.Configuration)?.Find(node) is { IsRestricted: true };
 
-    /// <summary>Returns why a witness cannot be patched yet, or null. Any other node can become the leader or the
-    /// driver, and one of an earlier release would ignore the requests.</summary>
-    public static string? WhyUnsupported(Cib cib) => cib.Status.Nodes.FirstOrDefault(node =>
-        node.IsProcessUp == true && FeatureLevels.PublishedBy(node) < FeatureLevels.WitnessPatches
-        && !IsRestricted(cib, node.Name)) is { Name: var name }
-        ? $"{name} runs a version of ha that cannot patch a witness. Upgrade {name} first, or install the witness's updates directly, while the cluster is HEALTHY and no other host is being patched."
-        : null;
-
     /// <summary>Returns the witness's change that passes on a client's accepted request.</summary>
     public static CibChange Forward(ProcedureRequest request, Procedure decided, Requester requester) =>
         new WitnessRequest(request.Action, decided.Id, requester.Boot)

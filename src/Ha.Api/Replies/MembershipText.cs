@@ -1,3 +1,4 @@
+using Ha.Api.Migrations;
 using Ha.Health.Facts;
 
 namespace Ha.Api.Replies;
@@ -12,10 +13,6 @@ internal static class MembershipText
 
     private const string Kind = "member";
     private const string UnchangedPrefix = "Membership unchanged: ";
-
-    // Earlier releases wrote "epoch 8: n1, n2; coordinator n2", and their events remain in the history.
-    private const string OldPrefix = "epoch ";
-    private const string OldSeparator = "; coordinator ";
 
     /// <summary>Returns the text for an epoch whose members differ from those of the previous one.</summary>
     public static string Changed(string members, string coordinator) =>
@@ -36,7 +33,7 @@ internal static class MembershipText
         string? previous = null;
         foreach (var item in events)
         {
-            var reworded = item.Kind == Kind ? Reworded(item.Text) : null;
+            var reworded = item.Kind == Kind ? EpochEvents.Reworded(item.Text) : null;
             var isHidden = item.Kind == Kind && (item.Text.StartsWith(UnchangedPrefix, StringComparison.Ordinal)
                 || (reworded is not null && reworded == previous));
             previous = item.Kind == Kind ? reworded : previous;
@@ -46,10 +43,4 @@ internal static class MembershipText
             }
         }
     }
-
-    private static string? Reworded(string text) =>
-        text.StartsWith(OldPrefix, StringComparison.Ordinal) && text.Split(": ", 2) is [_, var rest]
-            && rest.Split(OldSeparator) is [var members, var coordinator]
-            ? Changed(members, coordinator)
-            : null;
 }

@@ -11,8 +11,8 @@ namespace Ha.InformationBase.Checks;
 /// <param name="Reason">Why the check did not pass.</param>
 /// <param name="Reached">The endpoint's target, if this node has ever reached it.</param>
 /// <param name="Stage">Where a check got no answer: <see cref="RemoteChecks.Connect"/> or
-/// <see cref="RemoteChecks.Response"/>. Null for a wrong answer, unless it is <see cref="RemoteChecks.Rejected"/>, and
-/// from release 1.0.</param>
+/// <see cref="RemoteChecks.Response"/>. Null for a wrong answer, unless it is
+/// <see cref="RemoteChecks.Rejected"/>.</param>
 /// <param name="FailsAlone">True if the check has kept failing since a time when another node's passed.</param>
 public sealed record RemoteResult(
     string Run, string State, string Reason = "", string Reached = "",
@@ -72,7 +72,7 @@ public static class RemoteChecks
     /// service.</summary>
     public static IEnumerable<NodeState> CheckersOf(Cib cib, ServiceEndpoint endpoint, ServiceRun run) =>
         cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true } && node.Name != run.Node
-                && !NodeVersions.LacksLevel(node) && !IsCutOff(cib, node)
+                && !IsCutOff(cib, node)
                 && ResourceReadiness.Of(node, endpoint.AddressResource)
                     is { IsFromLastRun: true } or { FailsCheck: true } or { IsNotReady: false, IsChanging: false })
             .OrderBy(node => node.Name, StringComparer.Ordinal).Take(MaxCheckers);
@@ -93,10 +93,10 @@ public static class RemoteChecks
     }
 
     /// <summary>True if the service was last found unreachable, and no node is left to check it. Only a client that is
-    /// served can then show that it works. Release 1.0 does not look for one.</summary>
+    /// served can then show that it works.</summary>
     public static bool HasLostCheckers(Cib cib, ServiceEndpoint endpoint, ServiceRun run) => !endpoint.IsBalancer
         && ResourceReadiness.Of(cib.Status.Find(run.Node), endpoint.AddressResource).IsStillUnreachable
-        && !CheckersOf(cib, endpoint, run).Any() && ThirdPartyReport.Of(cib.Status.Find(run.Node)) is not null;
+        && !CheckersOf(cib, endpoint, run).Any();
 
     /// <summary>True if any node has published a failed check. It is quicker than <see cref="FailuresOf"/>.</summary>
     public static bool HasAnyFailure(Cib cib) =>
@@ -117,9 +117,8 @@ public static class RemoteChecks
             return ofCheckers;
         }
 
-        // Release 1.0 publishes neither findings nor third parties.
         var finding = HolderFinding.Of(cib, endpoint, run);
-        if (finding is null && !endpoint.IsBalancer && ThirdPartyReport.Of(cib.Status.Find(run.Node)) is not null)
+        if (finding is null && !endpoint.IsBalancer)
         {
             return (Pending, "");
         }

@@ -55,7 +55,7 @@ public abstract record CibChange
     /// the node may start the operation once it is committed.</summary>
     public sealed record RecordIntent(string TransitionId, ValueList<OperationIntent> Operations, long At) : CibChange
     {
-        /// <summary>Probes in addition to <see cref="Operations"/>. They need feature level 3.</summary>
+        /// <summary>Probes in addition to <see cref="Operations"/>.</summary>
         public ValueList<ProbeGroup> Probes { get; init; }
 
         /// <summary>Returns the operations and the probes.</summary>
@@ -78,7 +78,7 @@ public abstract record CibChange
     }
 
     /// <summary>Records that probes found their resources stopped on one node. A large cluster has thousands of such
-    /// results, so the entry has only what the pending history entries lack. It needs feature level 3.</summary>
+    /// results, so the entry has only what the pending history entries lack.</summary>
     public sealed record RecordNotRunning(string Node, ValueList<NotRunningProbe> Probes, long At) : CibChange;
 
     /// <summary>Records that a virtual router instance became active through a VRRP election, without an intent from

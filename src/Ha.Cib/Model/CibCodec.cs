@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Ha.InformationBase.Migrations;
 
 namespace Ha.InformationBase.Model;
 
@@ -136,8 +137,7 @@ public static class CibCodec
         }
     }
 
-    /// <summary>Stores the alert fields that older releases do not know inside <see cref="Alert.Events"/>, so that
-    /// those releases can still read the log; see <see cref="AlertFieldEncoding"/>.</summary>
+    /// <summary>Stores some fields of an alert inside its events; see <see cref="AlertFieldEncoding"/>.</summary>
     private static void WriteAlertsCompatibly(JsonTypeInfo type)
     {
         if (type.Type != typeof(Alert))

@@ -21,9 +21,7 @@ public static class DefaultMonitors
     /// <param name="configuration">The configuration.</param>
     /// <param name="metadataOf">Returns an agent's metadata, or null if it is unknown. If it is given,
     /// <see cref="DefaultTimeouts"/> are added too.</param>
-    /// <param name="skipsDevices">True to give the fence devices none.</param>
-    public static Configuration AddTo(
-        Configuration configuration, Func<AgentName, AgentMetadata?>? metadataOf = null, bool skipsDevices = false)
+    public static Configuration AddTo(Configuration configuration, Func<AgentName, AgentMetadata?>? metadataOf = null)
     {
         var isChanged = false;
         var resources = configuration.Resources.Select(resource => Visit(resource, false)).ToValueList();
@@ -40,9 +38,6 @@ public static class DefaultMonitors
                     };
                 case Clone clone:
                     return clone with { Child = Visit(clone.Child, clone.IsPromotable) };
-                case Primitive { IsFencingDevice: true } device when skipsDevices:
-                    isChanged |= device.Operations.Any(IsDefault);
-                    return device with { Operations = device.Operations.Where(one => !IsDefault(one)).ToValueList() };
                 case Primitive primitive:
                     var timed = metadataOf is null ? primitive
                         : primitive with { Operations = WithTimeouts(configuration, primitive, metadataOf) };

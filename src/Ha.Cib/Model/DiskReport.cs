@@ -2,7 +2,7 @@ namespace Ha.InformationBase.Model;
 
 /// <summary>A node's report that the file system of its state directory is full. The log can go on for some time in the
 /// space that it already has, so the report comes before the first failed write.</summary>
-/// <remarks>It changes only the status. Older releases neither write nor read the attribute.</remarks>
+/// <remarks>It changes only the status.</remarks>
 public static class DiskReport
 {
     /// <summary>The transient node attribute that holds the path of the state directory.</summary>

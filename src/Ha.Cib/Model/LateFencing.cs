@@ -4,7 +4,7 @@ namespace Ha.InformationBase.Model;
 
 /// <summary>A fencing that was under way when the target rejoined and so canceled it. A command that has reached the
 /// device cannot be recalled, and the log accepts no result for a canceled request. The node that ran the agent
-/// therefore reports it in a transient attribute, which older releases ignore.</summary>
+/// therefore reports it in a transient attribute.</summary>
 /// <param name="RequestId">The ID of the request.</param>
 /// <param name="Target">The node that the agent acts on.</param>
 /// <param name="IsImminent">True while the target may still be reset, or its reset may not have been detected

@@ -2,7 +2,7 @@ namespace Ha.InformationBase.Model;
 
 /// <summary>A node's report of the peers to which it has a broken network link. A third node cannot observe that link,
 /// although the cluster may depend on that node to relay the messages.</summary>
-/// <remarks>It changes only the status. Older releases neither write nor read the attribute.</remarks>
+/// <remarks>It changes only the status.</remarks>
 public static class LinkReport
 {
     /// <summary>The transient node attribute that holds the peers' names, separated by spaces.</summary>

@@ -9,13 +9,6 @@ public static class NodeVersions
     /// <summary>The attribute with a daemon's feature level, which it publishes before its version.</summary>
     public const string LevelAttribute = "#ha-feature-level";
 
-    /// <summary>Returns true if a running daemon is from a release that has no feature level.</summary>
-    public static bool HasNodeWithoutLevel(Status status) => status.Nodes.Any(LacksLevel);
-
-    /// <summary>Returns true if the node runs a release that has no feature level.</summary>
-    public static bool LacksLevel(NodeState node) => node.IsProcessUp == true
-        && node.Attributes.FindFirst(Attribute) is not null && node.Attributes.FindFirst(LevelAttribute) is null;
-
     /// <summary>Returns true unless a rolling upgrade is in progress or a node has only just joined.</summary>
     public static bool AreEqual(Status status) => status.Nodes.Where(node => node.IsProcessUp == true)
         .DistinctBy(node => node.Attributes.EffectiveValue(Attribute)).Count() <= 1;

@@ -3,7 +3,7 @@ namespace Ha.InformationBase.Model;
 /// <summary>A node's report that <c>fence_sbd</c> could not reset it. That agent only writes a message to a shared
 /// disk, and reports success whether or not the target's sbd daemon reads it.</summary>
 /// <remarks>While the report is in the CIB, the scheduler starts nothing on the node, and the fencer does not use
-/// <c>fence_sbd</c> against it. Older releases neither write nor read the attribute.</remarks>
+/// <c>fence_sbd</c> against it.</remarks>
 public static class SbdReport
 {
     /// <summary>The fence agent that relies on the sbd daemon.</summary>

@@ -17,7 +17,7 @@ public enum UnfencingState
 }
 
 /// <summary>A node's report on its unfencing, which it keeps in a transient attribute. Fencing, a reboot and a daemon
-/// restart all delete the attribute. Older releases neither write nor read it.</summary>
+/// restart all delete the attribute.</summary>
 /// <param name="State">The result of the last attempt.</param>
 /// <param name="Digest">The <see cref="StorageFencing.DigestOf"/> the devices that the result applies to.</param>
 /// <param name="Problem">Why the node is not unfenced, as text for display.</param>

@@ -1,7 +1,7 @@
 namespace Ha.InformationBase.Records;
 
 /// <summary>A problem that a built-in agent has found on its node, and that is more than a warning. The agent still
-/// publishes the text in its note, which older releases show.</summary>
+/// publishes the text in its note.</summary>
 /// <param name="Code">The code of the condition that it raises. A release ignores a code that it lacks.</param>
 /// <param name="Text">The cause and the remedy, as a clause.</param>
 public sealed record Finding(string Code, string Text)

@@ -58,8 +58,8 @@ internal sealed class LinkProblems
 
     /// <summary>Describes a node whose own key is not the listed one.</summary>
     public static string UnlistedKey(string node) =>
-        $"{node} does not have the node key that the member list has for it, or runs a release before 1.0. "
-        + $"Upgrade it if necessary. Then run 'ha node add {node}' on another node, and the printed join command on {node}.";
+        $"{node} does not have the node key that the member list has for it. "
+        + $"Run 'ha node add {node}' on another node, and the printed join command on {node}.";
 
     /// <summary>Records the present state of the connections, and returns true if <see cref="Current"/>
     /// changed.</summary>

@@ -15,9 +15,6 @@ public enum PeerRequestOutcome
     /// <summary>No daemon with the cluster key answered in time. The request may have been carried out.</summary>
     Unreachable,
 
-    /// <summary>The node runs an older release. It received nothing.</summary>
-    Unsupported,
-
     /// <summary>The node's list does not contain the sender.</summary>
     UnknownSender,
 
@@ -28,8 +25,7 @@ public enum PeerRequestOutcome
 /// <summary>Sends one request to another daemon and reads its answer, outside the log and the ordered messages. It
 /// carries data that must not be replicated, such as secrets.</summary>
 /// <remarks>A request has its own connection to the engine's port, with the same authentication. The protocol is
-/// selected with ALPN (RFC 7301). An older release selects none, so the client closes the connection without sending
-/// anything, and that release logs nothing.</remarks>
+/// selected with ALPN (RFC 7301).</remarks>
 public static class PeerRequests
 {
     /// <summary>The maximum size of a request or an answer.</summary>
@@ -65,7 +61,7 @@ public static class PeerRequests
                 await using var stream = await Connect(socket, endpoint, trust, to.Id, cancel);
                 if (stream.NegotiatedApplicationProtocol != Protocol)
                 {
-                    return (PeerRequestOutcome.Unsupported, []);
+                    continue;
                 }
 
                 var ids = new byte[8];

@@ -30,17 +30,4 @@ internal static class EventCodes
 
     /// <summary>An operation that a node ran without quorum, and that the log therefore lacks.</summary>
     public const string UnloggedOperation = "unlogged-operation";
-
-    /// <summary>Returns the code of an event that an earlier release has stored without one, or null.</summary>
-    public static string? OfLegacyText(string kind, string node, string text) => kind switch
-    {
-        "member" when text == $"{node} joined" => NodeJoined,
-        "member" when text == $"{node} was lost" => NodeLost,
-        "member" when text == $"{node} left cleanly" => NodeLeft,
-        "member" when text.StartsWith("The cluster restarted:", StringComparison.Ordinal) => ClusterRestarted,
-        "fence" when text.StartsWith($"fencing of {node} succeeded", StringComparison.Ordinal) => NodeFenced,
-        "fence" when text.Contains($"confirmed that {node} is powered off", StringComparison.Ordinal) => NodeConfirmedOff,
-        "op" when text.EndsWith("had no quorum at the time)", StringComparison.Ordinal) => UnloggedOperation,
-        _ => null,
-    };
 }

@@ -17,58 +17,16 @@ namespace Ha.Health.Records;
 /// <para>Each daemon publishes the level of its release. The coordinator commits the lowest level of all members, and
 /// never lowers it. A member that is offline blocks a rise, because it may return with its old release. One that has
 /// never joined does not, so that a new cluster is usable before its last host is installed.</para>
-/// <para>Releases up to level 2 publish no level, and do not read the cluster's. Their levels follow from their other
-/// attributes, which every daemon therefore still publishes.</para>
+/// <para>A cluster below <see cref="Oldest"/> can be upgraded only while it is stopped. It then rises to that level
+/// without waiting for offline members, so that a daemon of the old release refuses to return.</para>
 /// </remarks>
 internal static class FeatureLevels
 {
     /// <summary>The level of this release.</summary>
     public const int Current = 5;
 
-    /// <summary>The first level at which the coordinator records conditions.</summary>
-    public const int Conditions = 3;
-
-    /// <summary>The first level at which a daemon drives procedures. One such member suffices.</summary>
-    public const int Procedures = 3;
-
-    /// <summary>The first level with checks and readiness.</summary>
-    public const int Checks = 3;
-
-    /// <summary>The first level with compact log entries for probes.</summary>
-    public const int ProbeBatches = 3;
-
-    /// <summary>The first level at which a daemon follows the cluster's web UI tokens.</summary>
-    public const int WebTokens = 3;
-
-    /// <summary>The first level that applies a <see cref="ClockCorrection"/>.</summary>
-    public const int CorrectedClock = 3;
-
-    /// <summary>The first level that resolves a secret in a check. A lower one passes the reference as text.</summary>
-    public const int CheckSecrets = 4;
-
-    /// <summary>The first level at which a daemon acts on a witness's request to be patched.</summary>
-    public const int WitnessPatches = 4;
-
-    /// <summary>The first level with the senders for pagers. A lower one would take them for programs.</summary>
-    public const int Pagers = 4;
-
-    /// <summary>The first level that numbers its epochs as a pair without fencing must.</summary>
-    public const int UnfencedPairs = 4;
-
-    /// <summary>The first level that adopts an OCF agent's database, and that drives scheduled procedures.</summary>
-    public const int DatabaseProcedures = 4;
-
-    /// <summary>The first level at which a daemon takes part in <c>ha test cluster</c>.</summary>
-    public const int ClusterTests = 4;
-
-    /// <summary>The first level that obeys a witness store.</summary>
-    public const int WitnessStores = 4;
-
-    /// <summary>The first level at which <c>ha:vip</c> has a provider move its address.</summary>
-    public const int ProviderAddresses = 4;
-
-    /// <summary>The first level that knows <see cref="LocalState.Accept"/>. A lower one refuses a file with it.</summary>
-    public const int AcceptedLocalState = 4;
+    /// <summary>The lowest level that can run beside this release, which is that of 1.1.</summary>
+    public const int Oldest = 4;
 
     /// <summary>The first level at which <c>ha:vip</c> reads a prefix length in its parameter ip, and at which the
     /// built-in agents read every spelling of a duration or a boolean.</summary>
@@ -80,30 +38,15 @@ internal static class FeatureLevels
     /// <summary>The cluster option with the committed level.</summary>
     public const string Option = JsonRecords.Prefix + "feature-level";
 
-    // An upgrade skips no release, so an absent member of a cluster without a level has at least this one.
-    private const int LastUnpublished = 2;
-
-    // In primitives times nodes. A smaller cluster would gain little, and keeps a log that level 2 can read.
+    // In primitives times nodes. A smaller cluster would gain little.
     private const int MinProbesForBatches = 200;
 
     private static readonly ResourceCache<int> s_primitives =
         new(configuration => configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles).Count());
 
+    // Remove the rows of level 5 in 1.3.
     private static readonly Feature[] s_features =
     [
-        new("tickets", 1, (change, _, _) => change is CibChange.SetTicket),
-        new("witnesses (nodes that only vote)", 2, Adds(configuration => Witnesses.Of(configuration))),
-        new("unfencing, which a storage fence device needs", 2, Adds(configuration =>
-            DeviceTargets.Enabled(configuration).Where(StorageFencing.IsDevice).Select(one => one.Id))),
-        new("load balancers", 2, Adds(configuration => BalancerReport.Configured(configuration).Select(one => one.Id))),
-        new("announce = bgp", 2, Adds(configuration =>
-            from primitive in configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
-            let whole = configuration.WithTemplate(primitive)
-            where whole.Agent is { Class: "ha", Type: "vip" } && whole.Parameters.EffectiveValue("announce") == "bgp"
-            select primitive.Id)),
-        new("announce = provider", ProviderAddresses, Adds(configuration =>
-            configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>().Select(configuration.WithTemplate)
-                .Where(VirtualAddresses.HasProvider).Select(one => one.Id))),
         new("a prefix length in the parameter ip (cidr_netmask works with every version)", ParameterForms, Adds(configuration =>
             from variants in ParameterVariants.OfBuiltInAgents(configuration)
             from pair in variants.Pairs
@@ -115,35 +58,6 @@ internal static class FeatureLevels
             from pair in variants.Pairs
             where IsNewSpelling(pair.Name, pair.Value!)
             select $"{variants.Primitive.Id} {pair.Name} {pair.Value}")),
-        new("'ha cluster stop'", 2, (_, before, after) =>
-            Procedure.RunningStop(after) is { State: ProcedureStates.Running }
-            && Procedure.RunningStop(before) is null),
-        new("correcting the cluster clock", CorrectedClock, (change, _, _) =>
-            change is CibChange.SetProperty { Name: ClockCorrection.Option, Value: not null }),
-        new("checks of resources", Checks, Adds(configuration => CheckAttributes.Of(configuration).Keys)),
-        new("secrets in a check", CheckSecrets, Adds(configuration =>
-            configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
-                .Where(one => CommandSecrets.ReferencesOf(one).Any()).Select(one => one.Id))),
-        new(LocalState.Accept, AcceptedLocalState, Adds(configuration =>
-            configuration.Resources.SelectMany(ResourceTree.Of).Concat(configuration.Templates)
-                .Select(one => (one.Id, one.Meta)).Append((Id: "", Meta: configuration.ResourceDefaults))
-                .Where(one => one.Meta.FindFirst(LocalState.Accept) is not null).Select(one => one.Id))),
-        new("rolling restarts", Checks, Adds(configuration => Procedure.AllOf(configuration)
-            .Where(one => one.Kind == ProcedureNames.RollingRestart).Select(one => one.Id))),
-        new("alerts to Alertmanager and PagerDuty", Pagers, Adds(configuration => configuration.Alerts
-            .Where(one => one.Path is Alert.Alertmanager or Alert.PagerDuty).Select(one => one.Id))),
-        new(UnfencedPair.Option, UnfencedPairs, (_, before, after) =>
-            UnfencedPair.IsOn(after.Configuration) && !UnfencedPair.IsOn(before.Configuration)),
-        new(StoreWitness.Option, WitnessStores, (_, before, after) =>
-            StoreWitness.IsOn(after.Configuration) && !StoreWitness.IsOn(before.Configuration)),
-        new("adopting the running database of an OCF agent", DatabaseProcedures, (change, _, after) =>
-            change is CibChange.SetConfiguration && AgentHandover.Pending(after).Any()),
-        new("'ha db schedule'", DatabaseProcedures, Adds(configuration =>
-            Procedure.AllOf(configuration).Where(one => one.StartsAt is not null).Select(one => one.Id))),
-        new("'ha test cluster'", ClusterTests, Adds(configuration => Procedure.AllOf(configuration)
-            .Where(one => one.Kind == ProcedureNames.ClusterTest).Select(one => one.Id))),
-        new("alerts about conditions and outages", Conditions, Adds(configuration =>
-            configuration.Alerts.Where(alert => alert.Events.Any(Alert.IsOwnEvent)).Select(one => one.Id))),
     ];
 
     /// <summary>Returns the committed level, or null if there is none.</summary>
@@ -161,8 +75,8 @@ internal static class FeatureLevels
         }
 
         // An unknown level sorts first.
-        var lowest = Members(view.Cib).Select(node => node.IsProcessUp == true ? PublishedBy(node) : null).Order()
-            .FirstOrDefault();
+        var lowest = Members(view.Cib).Select(node => node.IsProcessUp == true ? PublishedBy(node)
+            : node.IsMember == true ? null : Oldest).Order().FirstOrDefault();
         return lowest > (Of(view.Cib) ?? 0)
             ? new CibChange.SetProperty(Option, $"{lowest}", "", view.Cib.Configuration.Property(Option) ?? "") : null;
     }
@@ -184,10 +98,9 @@ internal static class FeatureLevels
         return null;
     }
 
-    /// <summary>Returns true if probes use the compact log entries, which an older node could not decode.</summary>
+    /// <summary>Returns true if the cluster has enough probes for the compact log entries.</summary>
     public static bool MayBatchProbes(Cib cib) =>
-        s_primitives.Of(cib.Configuration) * cib.Configuration.Nodes.Count >= MinProbesForBatches
-        && Of(cib) >= ProbeBatches && !OutdatedNodes(cib).Any();
+        s_primitives.Of(cib.Configuration) * cib.Configuration.Nodes.Count >= MinProbesForBatches;
 
     /// <summary>Returns true if a daemon is joining, and has not published its level yet.</summary>
     public static bool AwaitsReport(ReplicaView view) => view.Epoch is EpochState.Active active
@@ -197,33 +110,33 @@ internal static class FeatureLevels
     public static IEnumerable<string> OutdatedNodes(Cib cib) =>
         Members(cib).Where(node => node.IsProcessUp == true && PublishedBy(node) < Of(cib)).Select(node => node.Name);
 
-    /// <summary>Returns why this release must not work with a CIB, or null.</summary>
-    public static string? WhyTooNew(Cib cib) => Of(cib) is > Current and var level
-        ? $"the cluster has been upgraded to feature level {level}, but this version of ha supports only level {Current}. Upgrade ha on this host"
-        : null;
+    /// <summary>Returns why this daemon must not stay in the cluster, or null.</summary>
+    public static string? WhyIncompatible(ReplicaView view)
+    {
+        if (Of(view.Cib) is >= Oldest and var level)
+        {
+            return level <= Current ? null
+                : $"the cluster has been upgraded to feature level {level}, but this version of ha supports only level {Current}. Upgrade ha on this host";
+        }
+
+        // Until an epoch has started, the CIB still shows the daemons that ran before the cluster was stopped.
+        return view.IsActive && Members(view.Cib).FirstOrDefault(node => node.IsProcessUp == true
+            && node.Name != view.Self && PublishedBy(node) < Oldest) is { } old
+            ? $"{old.Name} runs ha {NodeBuild.Of(old)}, and this version can run only beside 1.1 or later. "
+                + "Install 1.1 on every node first, or stop ha on all nodes and then upgrade each"
+            : null;
+    }
 
     private static IEnumerable<NodeState> Members(Cib cib) => cib.Status.Nodes.Where(state => !state.IsRemote
         && (state.IsMember == true
             || (state.Expected is not null && cib.Configuration.Nodes.Any(node => node.Name == state.Name))));
 
-    private static int LevelOf(Cib cib, NodeState node) =>
-        PublishedBy(node) ?? Of(cib) ?? (node is { IsProcessUp: true, Join: "member" } ? 0 : LastUnpublished);
+    private static int LevelOf(Cib cib, NodeState node) => PublishedBy(node) ?? Of(cib) ?? Oldest;
 
-    /// <summary>Returns the level of a node's daemon, or null if it has not published one.</summary>
-    public static int? PublishedBy(NodeState node)
-    {
-        if (Parse(node.Attributes.FindFirst(Attribute)?.Value) is { } level)
-        {
-            return level;
-        }
-
-        if (node.Attributes.FindFirst(NodeRecords.CompletesRestarts) is not null)
-        {
-            return LastUnpublished;
-        }
-
-        return node.Attributes.FindFirst(NodeVersions.Attribute) is null ? null : 1;
-    }
+    /// <summary>Returns the level of a node's daemon, or null if it has not reported yet. A daemon publishes its level
+    /// before its version, so one with only a version is older than all levels.</summary>
+    public static int? PublishedBy(NodeState node) => Parse(node.Attributes.FindFirst(Attribute)?.Value)
+        ?? (node.Attributes.FindFirst(NodeVersions.Attribute) is null ? null : 0);
 
     // 1.1 would fail the resource as misconfigured. Remove this in 1.3.
     private static bool IsNewSpelling(string name, string value) => name switch

@@ -8,7 +8,7 @@ using Ha.InformationBase.Records;
 namespace Ha.Health.Records;
 
 /// <summary>Tracks which ha version each node runs. After joining, a node publishes its version in a transient node
-/// attribute, which older releases store like any other attribute.</summary>
+/// attribute.</summary>
 internal static class NodeBuild
 {
     private const string Attribute = NodeVersions.Attribute;
@@ -42,14 +42,12 @@ internal static class NodeBuild
     [
         new ReportSource.Known(ClusterTimeZone.Attribute, _ => ClusterTimeZone.OfHost),
         new ReportSource.Known(FeatureLevels.Attribute, _ => $"{FeatureLevels.Current}"),
-        AfterLevel(Attribute, version),
-        AfterLevel(NodeRecords.CompletesRestarts, "true"),
+
+        // The other nodes take a version without a level for a very old release.
+        new ReportSource.Known(
+            Attribute, view => ReportRules.Published(view, FeatureLevels.Attribute) is null ? null : version),
         new ReportSource.OfCoordinator(FeatureLevels.Option, FeatureLevels.PendingRise),
         new ReportSource.OfCoordinator(NewResources.Option, view => NewResources.PendingUpdate(view.Cib)),
         new ReportSource.OfCoordinator(CheckRecord.Prefix, view => CheckRecord.PendingRemoval(view.Cib)),
     ];
-
-    // Without a level, the other nodes would infer a lower one from these attributes.
-    private static ReportSource.Known AfterLevel(string name, string value) =>
-        new(name, view => ReportRules.Published(view, FeatureLevels.Attribute) is null ? null : value);
 }

@@ -28,7 +28,6 @@ internal static class ClockConditions
         var hosts = Offsets(input.Cib);
         var differing = hosts.FindAll(host => Math.Abs(host.Offset - correction) >= ToleranceSeconds);
 
-        // An older release reports nothing, so a cluster is not DEGRADED in the middle of its upgrade.
         if (differing.Count > 0 && differing.Count == hosts.Count)
         {
             var (node, offset) = differing[0];

@@ -23,7 +23,7 @@ internal static class MemberConditions
 
     public static readonly ConditionKind KeysPending = new(
         "node-keys-pending", Severity.Info, "The nodes still share one key.",
-        "Bring all members online with version 1.0 or later.");
+        "Bring all members online.");
 
     public static IEnumerable<Condition> Of(HealthInput input) => OfflineWitnesses(input.View).Concat(
         MemberList.Of(input.Cib.Configuration) is { } list ? OfList(input.View, list) : WithoutList(input.View))
@@ -74,7 +74,7 @@ internal static class MemberConditions
                 "",
                 "The nodes do not use their own keys yet, so the cluster key gives full control, also to a witness or "
                 + $"a removed node. The cluster is waiting for {string.Join(", ", awaited)}.",
-                "Bring every member online with version 1.0 or later. The cluster then converts by itself.");
+                "Bring every member online. The cluster then converts by itself.");
         }
     }
 

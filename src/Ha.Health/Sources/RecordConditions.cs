@@ -25,7 +25,7 @@ internal static class RecordConditions
         .. from node in FeatureLevels.OutdatedNodes(input.Cib)
            select Outdated.Of(
                node,
-               $"{node} runs an older release than the cluster has been upgraded to. Newer features, such as alerts about conditions, pause while it is the coordinator.",
+               $"{node} runs an older release than the cluster has been upgraded to. It cannot take part in all that the other nodes do.",
                $"Upgrade ha on {node}."),
     ];
 }

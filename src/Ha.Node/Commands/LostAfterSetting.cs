@@ -87,9 +87,7 @@ internal static partial class LostAfterSetting
             return code;
         }
 
-        return session.Done(session.IsDryRun ? $"Would set lost-after to {Seconds(value)}."
-            : Describe(value) + (NodeVersions.AreEqual(session.Cib.Status) ? ""
-                : " The nodes run different versions of ha. A node with an older one may keep its value until it is upgraded."));
+        return session.Done(session.IsDryRun ? $"Would set lost-after to {Seconds(value)}." : Describe(value));
     }
 
     private static (TimeSpan? Value, string Error) Parse(string text)

@@ -121,8 +121,7 @@ internal sealed class MemberSession(
 
             if (IsDryRun)
             {
-                return FeatureLevels.Refusal(change, Cib, CibChanges.Apply(Cib, change).Cib) is { } unsupported
-                    ? Call.Fail(ExitCode.Failed, unsupported) : ExitCode.Ok;
+                return ExitCode.Ok;
             }
 
             var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, Cancel);

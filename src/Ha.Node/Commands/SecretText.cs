@@ -56,7 +56,7 @@ internal static class SecretText
 
         if (Nodes(HostAnswer.Unsupported) is { Length: > 0 } old)
         {
-            yield return $"The secret is unchanged on {old}, so repeat the command there. ha cannot copy secrets if the cluster uses corosync, or to a node whose version of ha is too old to share secrets.";
+            yield return $"The secret is unchanged on {old}, so repeat the command there. ha cannot copy secrets if the cluster uses corosync.";
         }
 
         foreach (var failed in answers.Where(answer => answer.State is HostAnswer.Failed or HostAnswer.NotMember))

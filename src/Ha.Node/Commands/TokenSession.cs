@@ -90,10 +90,6 @@ internal sealed class TokenSession(
     }
 
     private static string? ExceptionOf(Cib cib, string name) =>
-        Witnesses.Contains(cib.Configuration, name) ? null
-        : cib.Status.Find(name) is not { IsProcessUp: true } node
-            ? $"{name} is offline, and receives the change when it rejoins with this release."
-        : FeatureLevels.PublishedBy(node) < FeatureLevels.WebTokens
-            ? $"{name} runs an older release that uses only its own tokens, so repeat the command there (with --same to add a token)."
-        : null;
+        Witnesses.Contains(cib.Configuration, name) || cib.Status.Find(name) is { IsProcessUp: true } ? null
+            : $"{name} is offline, and receives the change when it rejoins.";
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Health.Facts;
+using Ha.Health.Migrations;
 using Ha.History;
 
 namespace Ha.Node.Events;
@@ -35,7 +36,7 @@ internal static class EventConverter
         Number = stored.Number,
         At = ReplyTime.Of(stored.At),
         Kind = stored.Kind,
-        Code = stored.Code ?? EventCodes.OfLegacyText(stored.Kind, stored.Node, stored.Text),
+        Code = stored.Code ?? UncodedEvents.CodeOf(stored.Kind, stored.Node, stored.Text),
         Transition = stored.Transition,
         Node = stored.Node,
         Resource = stored.Resource,

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Ha.Actors.Reports;
 using Ha.Api.Replies;
 using Ha.Health.Facts;
+using Ha.Health.Migrations;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 
@@ -53,7 +54,7 @@ internal sealed record LocalRecord(long Id, string Kind, string Node, string Res
         Number = number,
         At = ReplyTime.Of(At),
         Kind = PlainText.Line(Kind),
-        Code = Code ?? (Kind == "member" ? null : EventCodes.OfLegacyText(Kind, Node, Text)),
+        Code = Code ?? (Kind == "member" ? null : UncodedEvents.CodeOf(Kind, Node, Text)),
         Transition = "",
         Node = PlainText.Line(Node),
         Resource = PlainText.Line(Resource),

@@ -86,8 +86,7 @@ internal sealed partial class NodeHost
     }
 
     private void StartReportingConditions() => _system.ActorOf(ConditionActor.PropsOf(_node, new ConditionPorts(
-        _incarnation, Observe, cib => FeatureLevels.Of(cib) >= FeatureLevels.Conditions,
-        () => _localEvents.Facts.HasLostQuorum,
+        _incarnation, Observe, () => _localEvents.Facts.HasLostQuorum,
         change =>
         {
             _localEvents.Add(change);

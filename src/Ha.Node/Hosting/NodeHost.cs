@@ -426,7 +426,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             return;
         }
 
-        if (FeatureLevels.WhyTooNew(changed.View.Cib) is { } reason)
+        if (FeatureLevels.WhyIncompatible(changed.View) is { } reason)
         {
             Exit(reason);
         }

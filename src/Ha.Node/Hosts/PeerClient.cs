@@ -45,7 +45,6 @@ internal sealed class PeerClient(NodeSettings settings)
             return outcome switch
             {
                 PeerRequestOutcome.Answered => Read(name, answer),
-                PeerRequestOutcome.Unsupported => new HostAnswer(name, HostAnswer.Unsupported),
                 PeerRequestOutcome.WrongKey => new HostAnswer(name, HostAnswer.KeyRefused),
                 PeerRequestOutcome.UnknownSender => new HostAnswer(name, HostAnswer.NotMember),
                 _ => new HostAnswer(name, HostAnswer.Unreachable),

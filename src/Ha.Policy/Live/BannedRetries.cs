@@ -26,8 +26,7 @@ internal static class BannedRetries
     public static PolicyRun Schedule(
         Cib cib, Cib input, List<FailureStreak> streaks, long now, Func<Cib, PolicyRun> schedule)
     {
-        // A node of an older release would plan to stop the resource again.
-        streaks = streaks.FindAll(one => MayRetry(cib, one) && !NodeVersions.HasNodeWithoutLevel(cib.Status));
+        streaks = streaks.FindAll(one => MayRetry(cib, one));
         input = Lift(input, streaks.Where(HasStartedAgain));
         var run = schedule(input);
         var bySet = streaks.ToLookup(streak => ServiceSet.Of(cib.Configuration, streak.ResourceId)!);

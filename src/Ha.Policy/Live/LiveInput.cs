@@ -45,13 +45,9 @@ internal static class LiveInput
 
         nodes.Sort((one, other) => string.CompareOrdinal(one.Name, other.Name));
         LiveMigrations.Prepare(nodes);
-
-        // An older node would plan to cancel a fence device's default monitor, so its --wait would never end.
-        var monitored =
-            DefaultMonitors.AddTo(cib.Configuration, skipsDevices: NodeVersions.HasNodeWithoutLevel(cib.Status));
         return cib with
         {
-            Configuration = RestartRequests.WithStops(monitored) with
+            Configuration = RestartRequests.WithStops(DefaultMonitors.AddTo(cib.Configuration)) with
             {
                 Constraints = ConstraintsOf(cib),
                 Properties = cib.Configuration.Properties.AddRange(overrides),

@@ -69,7 +69,7 @@ internal static class ReadinessPlacement
         || ResourceReadiness.Report.Of(node.State)?.Values.Any(one => one.IsNotReady || one.IsChanging) == true);
 
     private static bool IsAboutToReport(PolicyNode node, PolicyRun run) => node is { IsOnline: true, State: { } state }
-        && ResourceReadiness.Report.Of(state) is null && !NodeVersions.LacksLevel(state)
+        && ResourceReadiness.Report.Of(state) is null
         && run.Nodes.Exists(other => ResourceReadiness.Report.Of(other.State) is not null);
 
     // Returns the bans to try for a set, the strictest first.

@@ -47,7 +47,7 @@ public static class ResumeProbes
         {
             if (action is { Kind: ActionKind.Operation, Task: OperationName.Monitor, Interval.Ticks: 0 }
                 && resumed.TryGetValue((action.ResourceId, action.Node), out var history)
-                && ExpectedExitCode(history, action, cib.Status) is { } expected)
+                && ExpectedExitCode(history) is { } expected)
             {
                 var first = probes.Count;
                 foreach (var monitor in OutdatedMonitors(history, expected))
@@ -79,15 +79,11 @@ public static class ResumeProbes
             && entry is { Interval.Ticks: > 0, ExpectedExitCode: OcfExit.RunningPromoted }
             && entry.Id == entry.OperationKey);
 
-    // Returns null if a probe would overwrite what a pending recovery or restart depends on. The executor probes a
-    // changed resource with the definition that started it, but that of an older release would not.
-    private static int? ExpectedExitCode(ResourceHistory history, GraphAction probe, Status status) =>
-        ActivityChecks.Of(history) switch
+    // Returns null if a probe would overwrite what a pending recovery depends on.
+    private static int? ExpectedExitCode(ResourceHistory history) => ActivityChecks.Of(history) switch
     {
         Activity.Stopped => OcfExit.NotRunning,
         Activity.Unknown => null,
-        _ when (history.Agent != probe.Agent || StartedWith.EntryOf(history)?.Digest != probe.Digest)
-            && !NodeVersions.AreEqual(status) => null,
         Activity.Promoted => OcfExit.RunningPromoted,
         _ => 0,
     };

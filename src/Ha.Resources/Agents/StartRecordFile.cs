@@ -36,29 +36,16 @@ public sealed class StartRecordFile : StartRecord
     /// was written during this boot: a daemon then ran without keeping a record, so any resource may be
     /// running.</remarks>
     /// <param name="runDirectory">The directory of the record.</param>
-    /// <param name="stateDirectory">The directory of the replicated log, where older releases keep the record.</param>
+    /// <param name="stateDirectory">The directory of the replicated log.</param>
     /// <param name="now">The current wall-clock time.</param>
     public static StartRecordFile Open(string runDirectory, string stateDirectory, DateTimeOffset now)
     {
         var boot = HostBoot.Read(now);
-        var (path, formerPath) = (Path.Combine(runDirectory, FileName), Path.Combine(stateDirectory, FileName));
-
-        // After a downgrade and an upgrade, both files exist. A resource may be running if either says so.
-        var saved = ((string[])[path, formerPath]).Select(one => Parse(Read(one), boot.Name)).OfType<Saved>().ToList();
-        var mayRunByDefault = saved.Count > 0
-            ? saved.Exists(one => one.MayRunByDefault)
-            : boot.Name.Length == 0 || IsWrittenSince(stateDirectory, boot.At);
-        var exceptions = saved.SelectMany(one => one.Exceptions)
-            .Where(resource => saved.Exists(one => one.MayRun(resource)) != mayRunByDefault);
-        var record = new StartRecordFile(path, boot.Name, mayRunByDefault, exceptions);
-
-        // After a downgrade, the older release would trust its outdated file.
-        if (formerPath != path && File.Exists(formerPath))
-        {
-            Remove(formerPath);
-        }
-
-        return record;
+        var path = Path.Combine(runDirectory, FileName);
+        return Read(path) is [var of, AllButKeyword or OnlyKeyword, ..] lines && of == boot.Name && of.Length > 0
+            ? new StartRecordFile(path, of, lines[1] == AllButKeyword, lines[2..].Select(Uri.UnescapeDataString))
+            : new StartRecordFile(
+                path, boot.Name, boot.Name.Length == 0 || IsWrittenSince(stateDirectory, boot.At), named: []);
     }
 
     /// <inheritdoc/>
@@ -105,10 +92,6 @@ public sealed class StartRecordFile : StartRecord
         }
     }
 
-    private static Saved? Parse(string[] lines, string boot) =>
-        lines is [var of, AllButKeyword or OnlyKeyword, ..] && of == boot && boot.Length > 0
-            ? new Saved(lines[1] == AllButKeyword, [.. lines[2..].Select(Uri.UnescapeDataString)]) : null;
-
     private static string[] Read(string path)
     {
         try
@@ -123,9 +106,4 @@ public sealed class StartRecordFile : StartRecord
 
     private static bool IsWrittenSince(string directory, DateTimeOffset boot) => Directory.Exists(directory)
         && Directory.EnumerateFiles(directory, "log.db*").Any(file => File.GetLastWriteTimeUtc(file) >= boot.UtcDateTime);
-
-    private sealed record Saved(bool MayRunByDefault, HashSet<string> Exceptions)
-    {
-        public bool MayRun(string resource) => Exceptions.Contains(resource) != MayRunByDefault;
-    }
 }

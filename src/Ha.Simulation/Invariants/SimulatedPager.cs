@@ -23,7 +23,7 @@ internal sealed class SimulatedPager(SimulatedCluster cluster) : Checker(cluster
         ConditionActor.PropsOf(host.Node!, new ConditionPorts(
             incarnation,
             (view, now) => Task.FromResult(new HealthInput(view, PolicyEngine.Plan(view.Cib, now), now, host.Local)),
-            static _ => true, () => host.Local.HasLostQuorum, Receive)),
+            () => host.Local.HasLostQuorum, Receive)),
         "conditions");
 
     /// <inheritdoc/>

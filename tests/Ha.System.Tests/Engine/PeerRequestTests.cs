@@ -11,7 +11,7 @@ public sealed class PeerRequestTests
     [InlineData(true, 2, true, PeerRequestOutcome.Answered)]
     [InlineData(true, 9, true, PeerRequestOutcome.UnknownSender)]
     [InlineData(true, 2, false, PeerRequestOutcome.Unreachable)]
-    [InlineData(false, 2, true, PeerRequestOutcome.Unsupported)]
+    [InlineData(false, 2, true, PeerRequestOutcome.Unreachable)]
     public async Task Only_a_member_with_the_key_gets_an_answer(
         bool isSupported, uint from, bool hasKey, PeerRequestOutcome expected)
     {

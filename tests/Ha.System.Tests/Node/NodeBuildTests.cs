@@ -17,10 +17,7 @@ public sealed class NodeBuildTests
         Assert.Null(ReportRules.Pending(node.View, NodeVersions.Attribute, "1.2.3"));
         Assert.DoesNotContain("runs", (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
 
-        var ticket = new CibChange.SetTicket("t", [new NameValue("granted", "true")], "");
-        Assert.Contains("n2 runs a version", FeatureLevels.Refusal(ticket, node.View.Cib, node.View.Cib), StringComparison.Ordinal);
         await node.Propose(change with { Node = "n2", Value = "1.3.0" }, "n2", TimeSpan.FromSeconds(1), CancellationToken.None);
-        Assert.Null(FeatureLevels.Refusal(ticket, node.View.Cib, node.View.Cib));
         Assert.Contains("runs ha 1.3.0", (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
         Assert.Contains("n1: 1.2.3\nn2: 1.3.0\n", (await CommandLine.Run(node, "version")).Out, StringComparison.Ordinal);
     }

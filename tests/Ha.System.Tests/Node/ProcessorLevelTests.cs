@@ -69,7 +69,6 @@ public sealed class ProcessorLevelTests : IDisposable
     {
         const string script = """
             mount --bind "$0" /proc/cpuinfo
-            [ ! -d /usr/lib/ha ] || mount -t tmpfs tmpfs /usr/lib/ha
             exec "$@"
             """;
         File.WriteAllText($"{_root}/cpuinfo", processor + "\n");

@@ -91,7 +91,8 @@ public sealed class StartRecordTests : IDisposable
     [Fact]
     public void What_was_started_before_the_host_booted_is_gone()
     {
-        _folder.Write("started", "another-boot/1\nonly\na");
+        Directory.CreateDirectory(_folder.File("run"));
+        _folder.Write("run/started", "another-boot/1\nonly\na");
         File.SetLastWriteTimeUtc(_folder.Write("log.db", "x"), DateTime.UnixEpoch);
         Assert.False(Record().MayRun("a"));
     }
@@ -126,19 +127,6 @@ public sealed class StartRecordTests : IDisposable
         _ = Record().BeforeOperation(Request("start"));
         Assert.Empty(Directory.GetFiles(_folder.Path));
         Assert.True(Record().MayRun("a"));
-    }
-
-    [Theory]
-    [InlineData("only\nb", "a b")]
-    [InlineData("all-but\na\nb", "a c")]
-    public void The_record_of_an_older_release_is_taken_over_and_removed(string former, string mayRun)
-    {
-        var record = Record();
-        _ = record.BeforeOperation(Request("start"));
-        var path = _folder.Write("started", $"{record.Boot}\n{former}");
-        Assert.Equal(mayRun.Split(' '), ((string[])["a", "b", "c"]).Where(Record().MayRun));
-        Assert.False(File.Exists(path));
-        Assert.Equal(mayRun.Split(' '), ((string[])["a", "b", "c"]).Where(Record().MayRun));
     }
 
     [Theory]

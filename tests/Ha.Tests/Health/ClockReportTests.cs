@@ -28,13 +28,4 @@ public sealed class ClockReportTests
         _world.Do("transient n2 #clock-offset 901");
         Assert.Null(ClockConditions.WhyNotAdopt(_world.Cib, "n1", 900));
     }
-
-    [Fact]
-    public void A_correction_waits_for_the_last_upgrade()
-    {
-        _world.Do("transient n1 #ha-feature-level 3; transient n2 #ha-feature-level 3; transient n3 #ha-completes-restarts true");
-        Assert.NotNull(FeatureLevels.Refusal(ClockCorrection.Store(900, ""), _world.Cib, _world.Cib));
-        _world.Do("transient n3 #ha-feature-level 3");
-        Assert.Null(FeatureLevels.Refusal(ClockCorrection.Store(900, ""), _world.Cib, _world.Cib));
-    }
 }

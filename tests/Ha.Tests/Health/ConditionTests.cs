@@ -116,7 +116,7 @@ public sealed class ConditionTests
         ["alert-undelivered/log/n3"] = Attribute(FailingAlerts.Attribute, "[\"log\"]"),
         ["record-unreadable/redis-record-db"] = Option("redis-record-db", "garbage"),
         ["procedure-failed/cluster-stop"] = new(world => EndStop(world, "failed"), world => EndStop(world, "canceled")),
-        ["node-outdated/n3"] = Commands("property ha-record-feature-level 3; transient n3 #ha-completes-restarts true", "transient n3 #ha-feature-level 3"),
+        ["node-outdated/n3"] = Commands("property ha-record-feature-level 4; transient n3 #ha-feature-level 2", "transient n3 #ha-feature-level 4"),
     };
 
     public static TheoryData<string> Keys => [.. s_cases.Keys];

@@ -125,12 +125,9 @@ public sealed class WitnessPatchTests
     }
 
     [Fact]
-    public void A_witness_may_not_patch_another_node_or_begin_while_a_node_has_an_earlier_release()
+    public void A_witness_may_not_patch_another_node()
     {
         Assert.Equal(ExitCode.NotPermitted, Decide("n3", new(ProcedureRequest.Cancel, "node-patch/n2")).Code);
-        _world.Do("transient n2 #ha-feature-level 3");
-        Assert.StartsWith("n2 runs a version", Decide("n3", new(ProcedureRequest.Start, "node-patch/n3")).Text, StringComparison.Ordinal);
-        _world.Do("transient n2 #ha-feature-level 4");
         Assert.NotNull(Decide("n3", new(ProcedureRequest.Start, "node-patch/n3")).Procedure);
     }
 

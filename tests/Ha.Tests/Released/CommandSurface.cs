@@ -7,9 +7,6 @@ namespace Ha.Tests.Released;
 /// <summary>Compares a command line of surface.txt with the command tree.</summary>
 internal static partial class CommandSurface
 {
-    // In adef640 this flag takes a value, although surface.txt lists it without VALUE.
-    private const string UnmarkedValueFlag = "--name";
-
     /// <summary>Returns what the tree lacks of a line such as "ha move &lt;resource&gt;  --to VALUE; -y, --yes".
     /// </summary>
     public static IEnumerable<string> Problems(Command root, string line, IEnumerable<string> globalFlags)
@@ -68,7 +65,7 @@ internal static partial class CommandSurface
             return [$"{name} is missing"];
         }
 
-        var takesValue = match.Groups["value"].Success || name == UnmarkedValueFlag;
+        var takesValue = match.Groups["value"].Success;
         return
         [
             .. Unless(!alias.Success || Find(options, alias.Value) == option, $"{alias} no longer means {name}"),

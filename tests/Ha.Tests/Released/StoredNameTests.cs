@@ -24,7 +24,7 @@ public sealed class StoredNameTests
     public void The_log_has_exactly_the_names_of_156496b() =>
         Assert.Equal(Recorded("156496b/cib-names.txt"), CibNames().Distinct().Order(StringComparer.Ordinal));
 
-    [Theory, InlineData("adef640"), InlineData("33feb6f"), InlineData("156496b")]
+    [Theory, InlineData("156496b")]
     public void Every_JSON_field_of_a_release_still_exists(string release) =>
         AssertContainsAll($"{release}/json-fields.txt", JsonFields());
 

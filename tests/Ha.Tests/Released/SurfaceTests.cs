@@ -15,12 +15,6 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Ha.Tests.Released;
 
-public sealed class SurfaceOfAdef640Tests() : SurfaceTests("adef640");
-
-public sealed class SurfaceOfEee7e06Tests() : SurfaceTests("eee7e06");
-
-public sealed class SurfaceOf33feb6fTests() : SurfaceTests("33feb6f");
-
 public sealed class SurfaceOf156496bTests() : SurfaceTests("156496b");
 
 /// <summary>This build has every item of a release's surface.txt. It may have more. Each test takes one section of the
@@ -37,13 +31,6 @@ public abstract class SurfaceTests(string release)
     private const string Metrics = "Metrics";
     private const string ExporterMetrics = "Metrics with ?format=ha_cluster_exporter, as this cluster had them";
 
-    // The file of adef640 lists all of these under "vrrp.alerts", in this order and with this many keys each.
-    private static readonly (string Place, int Keys)[] s_lastPlaces =
-    [
-        ("vrrp.alerts", 5), ("ha:vip", 3), ("ha:postgresql", 15), ("ha:mariadb", 11), ("ha:redis", 9),
-        ("ha:virtual-router", 23),
-    ];
-
     private readonly string[] _lines = File.ReadAllLines(SampleNode.Recorded("surface.txt", release));
 
     private string Commands => _lines[2]["## ".Length..];
@@ -52,9 +39,8 @@ public abstract class SurfaceTests(string release)
     public void Every_line_is_in_a_section_that_a_test_checks()
     {
         // HealthEndpointTests requests the routes of the health port.
-        string[] health = release == "adef640" ? [] : [HealthRoutes];
         string[] sections =
-            [Commands, ExitCodes, Routes, .. health, Schemas, ClusterKeys, NodeKeys, NodesKeys, Metrics,
+            [Commands, ExitCodes, Routes, HealthRoutes, Schemas, ClusterKeys, NodeKeys, NodesKeys, Metrics,
                 ExporterMetrics];
         Assert.StartsWith("# ", _lines[0]);
         Assert.Equal(
@@ -141,16 +127,8 @@ public abstract class SurfaceTests(string release)
     [Fact]
     public void Every_key_of_the_cluster_file_has_its_default()
     {
-        const string Last = "vrrp.alerts";
-        var places = new Queue<string>(
-            release == "adef640" ? s_lastPlaces.SelectMany(one => Enumerable.Repeat(one.Place, one.Keys)) : []);
         var recorded = Section(ClusterKeys)
-            .Select(line => line.Replace(" (accepted, without effect)", "", StringComparison.Ordinal))
-            .Select(line => release == "adef640" && line.StartsWith($"{Last}: ", StringComparison.Ordinal)
-                ? places.Dequeue() + line[Last.Length..] : line)
-            .ToList();
-        Assert.Empty(places);
-
+            .Select(line => line.Replace(" (accepted, without effect)", "", StringComparison.Ordinal));
         var agents = BuiltInAgents.Catalog;
         SchemaSection[] sections =
         [

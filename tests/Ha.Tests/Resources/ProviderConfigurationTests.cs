@@ -94,17 +94,6 @@ public sealed class ProviderConfigurationTests
         Assert.NotNull(VipParameters.ForStop(values));
     }
 
-    [Theory, InlineData(3, true), InlineData(4, false)]
-    public void A_provider_waits_until_all_nodes_are_upgraded(int level, bool isRefused)
-    {
-        var world = new HealthWorld();
-        world.Do($"transient n1 #ha-feature-level 4; transient n2 #ha-feature-level 4; transient n3 #ha-feature-level {level}");
-        var next = new HealthWorld(Provided).Cib.Configuration;
-        var refusal = FeatureLevels.Refusal(
-            new CibChange.SetConfiguration(next, "", null, ""), world.Cib, world.Cib with { Configuration = next });
-        Assert.Equal(isRefused, refusal?.Contains("announce = provider", StringComparison.Ordinal) == true);
-    }
-
     // The session attribute is there if the cluster also has a routed address.
     [Theory, InlineData(ReadinessStates.Unknown, "DEGRADED"), InlineData(ReadinessStates.NotReady, "DOWN")]
     public void Only_an_address_that_is_known_to_be_elsewhere_is_an_outage(string state, string expected)

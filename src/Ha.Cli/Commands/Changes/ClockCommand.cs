@@ -36,12 +36,6 @@ internal static class ClockCommand
         var correction = Math.Abs(wall - now - former) <= PrecisionSeconds ? former : wall - now;
         var change = ClockCorrection.Store(correction, parsed.GetValue(flags.Reason) ?? "");
 
-        // A daemon of an older release would accept the record.
-        if (FeatureLevels.Refusal(change, cib, cib) is { } unsupported)
-        {
-            return call.Fail(ExitCode.Refused, unsupported);
-        }
-
         if (!parsed.GetValue(flags.Yes) && ClockConditions.WhyNotAdopt(cib, state.Node, correction) is { } doubt)
         {
             return call.Fail(ExitCode.Refused, $"{doubt} Nothing was changed. Check NTP on all hosts. If this host's time is right, add --yes.");
