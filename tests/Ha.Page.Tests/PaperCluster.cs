@@ -33,6 +33,8 @@ internal sealed class PaperCluster : INodeGateway, IAsyncDisposable
 
     private PaperCluster(DateTimeOffset from) => Now = from;
 
+    public ICommandLines Commands { get; } = new DaemonCommands();
+
     public ReplicaView View { get; private set; } = new("", Cib.Empty, new EpochState.Active(1, [""], ""), 0, []);
 
     /// <summary>The cluster's time; it goes on with what happens.</summary>

@@ -21,7 +21,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
     private async Task Run(HttpContext context, byte[] body)
     {
         var words = ParseArguments(body);
-        if (words is null || !DaemonCommands.IsChange(words))
+        if (words is null || !node.Commands.IsChange(words))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData,
@@ -31,7 +31,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
             return;
         }
 
-        var (wanted, code, error) = await DaemonCommands.ChangeOf(words, node.View.Cib);
+        var (wanted, code, error) = await node.Commands.ChangeOf(words, node.View.Cib);
         if (wanted is null)
         {
             await Refuse(context, code, error);

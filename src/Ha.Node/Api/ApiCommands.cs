@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Ha.Api;
-using Ha.InformationBase.Model;
 using Ha.Node.Commands;
 using Microsoft.AspNetCore.Http;
 
@@ -13,13 +12,13 @@ namespace Ha.Node.Api;
 /// and ha-front then runs <c>ha</c> itself.</summary>
 internal static class ApiCommands
 {
-    public static Task Run(HttpContext context, AccessRole role, Cib cib) =>
-        ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, (_, body) => Run(context, body, role, cib));
+    public static Task Run(HttpContext context, AccessRole role, INodeGateway node) =>
+        ApiBodies.WithBody(context, ApiLimits.MaxToolBytes, (_, body) => Run(context, body, role, node));
 
-    private static async Task Run(HttpContext context, byte[] body, AccessRole role, Cib cib)
+    private static async Task Run(HttpContext context, byte[] body, AccessRole role, INodeGateway node)
     {
         if (Encoding.UTF8.GetString(body).Split('\0') is not [var color, .. var words]
-            || !DaemonCommands.IsQuery(words))
+            || !node.Commands.IsQuery(words))
         {
             await ApiServer.Refuse(
                 context, StatusCodes.Status400BadRequest, ExitCode.BadData, "This command cannot run inside the ha daemon. Run it with 'ha' on the command line instead of through the API.");
@@ -28,7 +27,7 @@ internal static class ApiCommands
 
         string[] line = words[0].StartsWith('[') ? words : [.. words, "--socket", ApiServer.SocketOf(context)];
         var (code, output, error) =
-            await DaemonCommands.RunQuery(line, cib, color == "color", role >= ApiLogs.NeededRole);
+            await node.Commands.RunQuery(line, node.View.Cib, color == "color", role >= ApiLogs.NeededRole);
         await Send(context, code, output, error);
     }
 

@@ -15,6 +15,10 @@ namespace Ha.Node.Api;
 /// process. Only one runs at a time, and the last report is kept.</summary>
 internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 {
+    /// <summary>The environment variable that the daemon sets when it runs <c>ha rehearse</c> as a child process. The
+    /// child then exits when its stdin closes, so it cannot outlive the daemon, even if the daemon crashes.</summary>
+    public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
+
     private const int MaxRuns = 1000;
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(30);
 
@@ -96,7 +100,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
     private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs, string socket)
     {
         var start = BackgroundProcess.Of(["rehearse", file, "--json", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
-        start.Environment[DaemonCommands.ExitOnEofVariable] = "1";
+        start.Environment[ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         HistoryProcess.ResetOomScore(process.Id);
         using var limit = new CancellationTokenSource(s_timeout);

@@ -75,7 +75,7 @@ internal sealed class ApiRoutes
         app.MapPost("/v1/configuration", _changes.Configuration);
         app.MapPost("/v1/tool", RequireViewer(WithoutQuery(new ApiTools(_node, _changes, Pending).Run)));
         app.MapPost("/v1/command", RequireViewer(context =>
-            ApiCommands.Run(context, ApiServer.RoleOf(context, _node.View.Cib.Configuration), _node.View.Cib)));
+            ApiCommands.Run(context, ApiServer.RoleOf(context, _node.View.Cib.Configuration), _node)));
         app.MapGet("/v1/access", RequireViewer(context => ApiServer.Write(
             context,
             new AccessReply

@@ -13,6 +13,9 @@ internal interface INodeGateway
     /// <summary>The latest committed state.</summary>
     ReplicaView View { get; }
 
+    /// <summary>Runs the command lines of clients.</summary>
+    ICommandLines Commands { get; }
+
     /// <summary>The cluster time in Unix seconds. The times in the CIB are on this clock, which does not follow a step
     /// of the host's wall clock.</summary>
     long ClusterSeconds => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();

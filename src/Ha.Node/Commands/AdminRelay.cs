@@ -34,8 +34,7 @@ internal static class AdminRelay
         return command;
     }
 
-    /// <summary>Runs a relayed command line in the daemon. The answer's words are the exit code and both
-    /// outputs.</summary>
+    /// <summary>Runs a relayed command line in the daemon.</summary>
     public static async Task<HostAnswer[]> Run(HostRequest request, string node, string principal)
     {
         if (!s_commands.Contains(request.Name) || !CanRelay(request.Words)

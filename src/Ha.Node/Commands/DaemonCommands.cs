@@ -1,22 +1,23 @@
 using System.Globalization;
 using Ha.Api;
+using Ha.Api.Replies;
 using Ha.Cli;
-using Ha.Cli.Commands.Simulation;
 using Ha.InformationBase.Model;
+using Ha.Node.Api;
 
 namespace Ha.Node.Commands;
 
-/// <summary>Runs the command lines that clients send to the daemon. The daemon knows the commands only through this
-/// class.</summary>
-internal static class DaemonCommands
+/// <summary>Runs the command lines that clients send to the daemon.</summary>
+internal sealed class DaemonCommands : ICommandLines
 {
-    public const string ExitOnEofVariable = RehearseCommand.ExitOnEofVariable;
+    public Task<HostAnswer[]> RunForAdmin(HostRequest request, string node, string principal) =>
+        AdminRelay.Run(request, node, principal);
 
-    public static bool IsQuery(string[] words) => InProcessInvocation.CanRunInProcess(words);
+    public bool IsQuery(string[] words) => InProcessInvocation.CanRunInProcess(words);
 
-    public static bool IsChange(string[] words) => ChangeInterceptor.CanIntercept(words);
+    public bool IsChange(string[] words) => ChangeInterceptor.CanIntercept(words);
 
-    public static async Task<(int Code, string Output, string Error)> RunQuery(
+    public async Task<(int Code, string Output, string Error)> RunQuery(
         string[] words, Cib cib, bool mayColor, bool mayReadLogs)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
@@ -28,8 +29,7 @@ internal static class DaemonCommands
         return (code, output.ToString(), error.ToString());
     }
 
-    /// <summary>Returns the change that the command would send, or else its exit code and message.</summary>
-    public static async Task<(RequestedChange? Change, int Code, string Error)> ChangeOf(string[] words, Cib cib)
+    public async Task<(RequestedChange? Change, int Code, string Error)> ChangeOf(string[] words, Cib cib)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var error = new StringWriter(CultureInfo.InvariantCulture);

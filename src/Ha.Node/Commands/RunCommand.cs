@@ -83,7 +83,10 @@ internal static class RunCommand
             NativeProcess.RequirePidfds();
             var systemd = ReadyNotice.TakeSocket();
             await WatchdogDrivers.OfHost.Load(settings.Watchdog, call.Note);
-            await using var host = new NodeHost(settings) { NodeFilePath = nodeFile, GivenName = givenName };
+            await using var host = new NodeHost(settings)
+            {
+                NodeFilePath = nodeFile, GivenName = givenName, Commands = new DaemonCommands(),
+            };
             using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Leave(context, host));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Leave(context, host));
             await host.Start(CancellationToken.None);

@@ -22,14 +22,6 @@ internal static class SecretCommands
         Change(new Command("remove", "Remove a secret from all nodes"), isRemoval: true),
     });
 
-    /// <summary>Returns the names of a node's secrets.</summary>
-    public static SecretsReply ListOf(string stateDirectory)
-    {
-        var names = new NodeSettings { StateDirectory = stateDirectory }.OpenSecrets().Names();
-        var file = new SharedSecretFile(stateDirectory);
-        return new SecretsReply { Names = names, Shared = [.. names.Where(name => !file.IsLocal(name))] };
-    }
-
     private static Option<string> State() =>
         new("--state") { Description = "Access the secrets directly in this ha state directory (such as /var/lib/ha), without the ha daemon; implies --local" };
 
@@ -155,7 +147,8 @@ internal static class SecretCommands
             : (ExitCode.Ok, new NodeSettings { StateDirectory = state });
         try
         {
-            return settings is null ? code : work(settings.StateDirectory, () => ListOf(settings.StateDirectory));
+            return settings is null ? code
+                : work(settings.StateDirectory, () => SecretSharing.ListOf(settings.StateDirectory));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

@@ -1,5 +1,6 @@
 using Akka.Event;
 using Ha.Engine;
+using Ha.Node.Api;
 using Ha.Node.Hosts;
 using Ha.Resources.Linux;
 using Ha.Resources.Secrets;
@@ -15,6 +16,9 @@ internal sealed partial class NodeHost
     public HostService HostService => _hosts ??= new HostService(
         _settings, this, () => (_link as EmbeddedLink)?.ReloadKey() ?? "",
         () => Volatile.Read(ref _isLeaveRequested) ? Task.CompletedTask : Leave(), Warn);
+
+    /// <inheritdoc/>
+    public required ICommandLines Commands { get; init; }
 
     private SecretStore OpenSecrets()
     {

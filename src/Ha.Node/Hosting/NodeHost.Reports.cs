@@ -65,7 +65,7 @@ internal sealed partial class NodeHost
     });
 
     private ReportSource.Observed PacemakerSource() => new(NodeRecords.Pacemaker, _ => Task.Run(() =>
-        PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader()) ? PacemakerTools.PathOf("crm_attribute") : null));
+        PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader()) ? PacemakerFiles.PathOf("crm_attribute") : null));
 
     private ReportSource.Observed CertificateSource()
     {
@@ -77,7 +77,8 @@ internal sealed partial class NodeHost
 
     private ReportSource.Known TakeoverSource()
     {
-        var isTakenOver = !_settings.IsEmbedded && File.Exists(HandoverRecord.PathIn(_settings.StateDirectory));
+        var isTakenOver = !_settings.IsEmbedded
+            && File.Exists(PacemakerFiles.TakeoverRecordIn(_settings.StateDirectory));
         return new(NodeRecords.Takeover, view => isTakenOver && view.Cib.Revision == 0 ? "true" : null);
     }
 

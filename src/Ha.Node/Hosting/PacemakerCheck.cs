@@ -39,7 +39,7 @@ internal static class PacemakerCheck
     /// <summary>True if Pacemaker runs and may manage the same resources. Debian starts an empty Pacemaker when it
     /// installs some agents, which is harmless beside the embedded engine.</summary>
     public static bool Competes(bool isEmbedded, IHostReader host) =>
-        (!isEmbedded || host.Read(PacemakerTools.CibFile).Contains("<primitive", StringComparison.Ordinal))
+        (!isEmbedded || host.Read(PacemakerFiles.CibFile).Contains("<primitive", StringComparison.Ordinal))
         && IsListed(host.Read(Sockets).Split('\n'));
 
     // libqb pads the name of an abstract socket with zero bytes, which the list shows as @.

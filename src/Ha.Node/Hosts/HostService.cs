@@ -73,7 +73,7 @@ internal sealed class HostService : IDisposable
         {
             HostRequestKind.SetSecret => Guarded(() => Secrets.Set(request, AllNodes, cancel)),
             HostRequestKind.ListSecrets => Guarded(() => Task.FromResult<HostAnswer[]>([ListSecrets()])),
-            HostRequestKind.Command => AdminRelay.Run(request, _settings.Name, principal),
+            HostRequestKind.Command => _node.Commands.RunForAdmin(request, _settings.Name, principal),
             HostRequestKind.RotateKey => Ask(
                 [AllNodes.First(node => !_peers.IsRestricted(node))], request, cancel, PeerRequests.MaxDuration),
             HostRequestKind.Report => Ask(
@@ -173,7 +173,7 @@ internal sealed class HostService : IDisposable
     private HostAnswer ListSecrets() => Ok() with
     {
         Data = JsonSerializer.SerializeToUtf8Bytes(
-            SecretCommands.ListOf(_settings.StateDirectory), ReplyJson.Default.SecretsReply),
+            SecretSharing.ListOf(_settings.StateDirectory), ReplyJson.Default.SecretsReply),
     };
 
     private HostAnswer CheckAddresses(IReadOnlyList<string> addresses)

@@ -174,6 +174,14 @@ internal sealed class SecretSharing(
             : new HostAnswer(node, HostAnswer.KeptLocal) { Changed = isChanged };
     }
 
+    /// <summary>Returns the names of a node's secrets.</summary>
+    public static SecretsReply ListOf(string stateDirectory)
+    {
+        var names = new NodeSettings { StateDirectory = stateDirectory }.OpenSecrets().Names();
+        var file = new SharedSecretFile(stateDirectory);
+        return new SecretsReply { Names = names, Shared = [.. names.Where(name => !file.IsLocal(name))] };
+    }
+
     private static string Refusal(HostRequest request) => request.Value == EmbeddedSecrets.Mask
         ? $"{EmbeddedSecrets.Mask} is the mask that ha shows in place of a secret, so nothing was stored. Enter the real value."
         : SecretStore.Validate(request.Name, request.Value ?? "-");

@@ -52,10 +52,7 @@ internal sealed record Snapshot(Manager Of, string Cib, IReadOnlyList<string> Pl
 /// <param name="EnabledOn">The nodes whose cluster manager starts at boot.</param>
 internal sealed record HandoverRecord(
     long Serial, Manager Target, HandoverPhase Phase, bool WasPaused, IReadOnlyList<string> EnabledOn,
-    Snapshot? Snapshot = null)
-{
-    public static string PathIn(string stateDirectory) => Path.Combine(stateDirectory, "takeover.json");
-}
+    Snapshot? Snapshot = null);
 
 /// <summary>The state that a node sends to all nodes when its command starts.</summary>
 internal sealed record HostState(

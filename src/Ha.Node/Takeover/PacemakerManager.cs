@@ -4,6 +4,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
 using Ha.Policy.Scheduling.CrmMon;
 using Ha.Resources.Agents.Systemd;
+using static Ha.Node.Hosting.PacemakerFiles;
 using static Ha.Node.Takeover.HandoverRules;
 using static Ha.Node.Takeover.PacemakerTools;
 

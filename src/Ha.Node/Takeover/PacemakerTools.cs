@@ -4,6 +4,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.Policy.Scheduling.CrmMon;
 using Ha.Resources.Linux.Processes;
+using static Ha.Node.Hosting.PacemakerFiles;
 
 namespace Ha.Node.Takeover;
 
@@ -19,11 +20,6 @@ internal sealed record Placed(string Id, string Node, bool IsPromoted, bool HasF
 /// <summary>Calls Pacemaker's own command-line tools, and reads their output.</summary>
 internal sealed class PacemakerTools(HostPrograms host)
 {
-    /// <summary>The directory to which the package ha-pacemaker-tools diverts them.</summary>
-    public const string Originals = "/usr/lib/ha-pacemaker-tools/originals";
-
-    public const string CibDirectory = "/var/lib/pacemaker/cib";
-    public const string CibFile = CibDirectory + "/cib.xml";
     public const string Unit = "pacemaker.service";
 
     public static bool AreDiverted => File.Exists($"{Originals}/cibadmin");

@@ -4,6 +4,7 @@ using Ha.Actors.Messaging;
 using Ha.Api;
 using Ha.Cli;
 using Ha.Node.Commands;
+using Ha.Node.Hosting;
 using Ha.Node.Settings;
 using Ha.Resources.Agents.Systemd;
 
@@ -15,7 +16,7 @@ internal sealed class TakeoverCommand(
 {
     private static readonly TimeSpan s_defaultLimit = TimeSpan.FromMinutes(5);
 
-    private readonly string _recordPath = HandoverRecord.PathIn(settings.StateDirectory);
+    private readonly string _recordPath = PacemakerFiles.TakeoverRecordIn(settings.StateDirectory);
 
     public static Command Create()
     {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Cli.Commands.Simulation;
+using Ha.Node.Api;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;
@@ -61,7 +62,7 @@ public sealed class RehearseCommandTests : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment[RehearseCommand.ExitOnEofVariable] = "1";
+        start.Environment[ApiRehearsal.ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         process.StandardInput.Close();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));

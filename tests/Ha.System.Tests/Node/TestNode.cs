@@ -6,6 +6,7 @@ using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
+using Ha.Node.Commands;
 using Ha.Node.Events;
 using Ha.Resources.Linux.Cgroups;
 
@@ -31,6 +32,8 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
     private TaskCompletionSource _moved = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private TestNode(Cib cib) => View = ViewOf(cib, new EpochState.Active(3, ["n1", "n2"], "n2"));
+
+    public ICommandLines Commands { get; } = new DaemonCommands();
 
     public ReplicaView View { get; private set; }
 

@@ -8,6 +8,7 @@ using Ha.InformationBase.Xml;
 using Ha.Mariadb;
 using Ha.Node.Api;
 using Ha.Node.Commands;
+using Ha.Node.Hosts;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 
@@ -84,7 +85,7 @@ public sealed class ReleasedRecordTests
     public async Task The_secrets_and_the_backup_are_read()
     {
         using var node = await SampleNode.Open("n2", Release);
-        var secrets = SecretCommands.ListOf(node.Settings.StateDirectory);
+        var secrets = SecretSharing.ListOf(node.Settings.StateDirectory);
         Assert.Equal(("bmc chat", "chat"), (string.Join(' ', secrets.Names), string.Join(' ', secrets.Shared!)));
         var backup = BackupFile.Read(File.ReadAllBytes(SampleNode.Recorded("backup.tar", Release))).Backup!;
         Assert.Equal(("n1", node.View.Cib.Configuration), (backup.Node, backup.Change.Configuration));

@@ -6,6 +6,7 @@ using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.Node.Api;
+using Ha.Node.Commands;
 using Ha.Node.Settings;
 using Ha.Node.Web;
 using Ha.Resources.Linux.Cgroups;
@@ -46,6 +47,8 @@ internal sealed class SampleNode : INodeGateway, IDisposable
     public static DateTimeOffset RecordedAt { get; } = new(2026, 12, 25, 18, 33, 50, TimeSpan.Zero);
 
     public NodeSettings Settings { get; }
+
+    public ICommandLines Commands { get; } = new DaemonCommands();
 
     /// <summary>The state after the last log entry, in the membership that status.json records.</summary>
     public ReplicaView View { get; private set; } = null!;

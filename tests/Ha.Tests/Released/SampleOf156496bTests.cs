@@ -10,6 +10,7 @@ using Ha.InformationBase.Xml;
 using Ha.Node.Api;
 using Ha.Node.Commands;
 using Ha.Node.Hosting;
+using Ha.Node.Hosts;
 using Ha.Policy;
 
 namespace Ha.Tests.Released;
@@ -71,7 +72,7 @@ public sealed class SampleOf156496bTests
         var list = EngineFiles.Of(node.Settings).ReadNodes(out var error);
         Assert.Equal("", error);
         Assert.Equal([("d1", false), ("d2", false), ("d3", true)], list!.Nodes.Select(one => (one.Name, one.IsRestricted)));
-        Assert.Equal(["app", "replicator"], SecretCommands.ListOf(node.Settings.StateDirectory).Shared!);
+        Assert.Equal(["app", "replicator"], SecretSharing.ListOf(node.Settings.StateDirectory).Shared!);
 
         // ha apply has added default monitors to the resources, so their operations differ.
         var file = ClusterFileReader.Read([("cluster.conf", File.ReadAllBytes(node.PathOf("etc/ha/cluster.conf")))]);

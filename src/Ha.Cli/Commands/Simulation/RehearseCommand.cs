@@ -6,6 +6,7 @@ using Ha.Cli.Text;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Node.Api;
 using Ha.Simulation;
 using Ha.Simulation.Faults;
 using Ha.Simulation.Rehearsal;
@@ -16,10 +17,6 @@ namespace Ha.Cli.Commands.Simulation;
 /// outages. It does not touch a real cluster.</summary>
 internal static class RehearseCommand
 {
-    /// <summary>The environment variable that the daemon sets when it runs <c>ha rehearse</c> as a child process. The
-    /// child then exits when its stdin closes, so it cannot outlive the daemon, even if the daemon crashes.</summary>
-    public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
-
     private const int MaxRuns = 1_000_000;
 
     private static readonly TimeSpan s_minDetection = TimeSpan.FromMilliseconds(100);
@@ -121,7 +118,7 @@ internal static class RehearseCommand
             return call.Fail(ExitCode.Usage, "--detection-time must be from 100ms to 10m.");
         }
 
-        if (Environment.GetEnvironmentVariable(ExitOnEofVariable) == "1")
+        if (Environment.GetEnvironmentVariable(ApiRehearsal.ExitOnEofVariable) == "1")
         {
             new Thread(() =>
             {

@@ -1,4 +1,5 @@
 using Ha.InformationBase.Model;
+using Ha.Node.Hosting;
 using Ha.Node.Takeover;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Linux;
@@ -93,7 +94,7 @@ internal static class DrbdInspection
         }
         else if (command.Contains($"crm-{handler}", StringComparison.Ordinal)
             && !command.Contains(Tools, StringComparison.Ordinal)
-            && host.List(PacemakerTools.Originals).Count == 0)
+            && host.List(PacemakerFiles.Originals).Count == 0)
         {
             yield return new HostFinding(
                 Code,
