@@ -1,7 +1,7 @@
 using Ha.Api.CrmTools;
-using Ha.Node;
-using Ha.Node.Commands;
-using Ha.Node.Events;
+using Ha.Cli;
+using Ha.Daemon;
+using Ha.Daemon.Events;
 
 return AgentTools.InvokedToolName() is { } tool
     ? await AgentTools.Run(tool, args, () => BuiltInAgents.Catalog, Console.Out, Console.Error)

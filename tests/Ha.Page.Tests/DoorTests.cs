@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Ha.Api;
-using Ha.Node.Api;
-using Ha.Node.Web;
+using Ha.Daemon.Api;
+using Ha.Daemon.Web;
 using Microsoft.AspNetCore.Builder;
 
 namespace Ha.Page.Tests;

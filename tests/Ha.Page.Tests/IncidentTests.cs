@@ -137,7 +137,7 @@ public sealed class IncidentTests(Browser browser)
     {
         await using var cluster = await PaperCluster.Start(Configuration);
         Apply(cluster, "192.0.2.11");
-        await using var server = await ServedPage.Of(cluster, Ha.Node.Api.AccessLog.None);
+        await using var server = await ServedPage.Of(cluster, Ha.Daemon.Api.AccessLog.None);
         var (_, token, _) = await cluster.Run("token", "add", "ana", "--state", cluster.Folder);
         var page = await browser.Open();
         await page.GotoAsync($"{server.Address}/#history");
@@ -171,7 +171,7 @@ public sealed class IncidentTests(Browser browser)
             cluster.Commit(new CibChange.SetAttribute(name, "#web-url", $"https://{name}.invalid/", false, ""), name);
         }
 
-        await using var server = await ServedPage.Of(cluster, Ha.Node.Api.AccessLog.None);
+        await using var server = await ServedPage.Of(cluster, Ha.Daemon.Api.AccessLog.None);
         var (_, token, _) = await cluster.Run("token", "add", "ana", "--state", cluster.Folder);
         var page = await browser.Open();
         await page.GotoAsync(server.Address);

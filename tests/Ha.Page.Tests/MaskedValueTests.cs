@@ -1,10 +1,10 @@
 using System.Text;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Daemon.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
 
 namespace Ha.Page.Tests;
 

@@ -1,5 +1,5 @@
 using Ha.Api;
-using Ha.Node.Web;
+using Ha.Daemon.Web;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Playwright;
 

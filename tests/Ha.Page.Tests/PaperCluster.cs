@@ -1,14 +1,15 @@
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Actors.Transition;
+using Ha.Cli;
+using Ha.Cli.Commands.Service;
+using Ha.Daemon.Api;
+using Ha.Daemon.Events;
 using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Events;
 using Ha.Policy;
 using Ha.Resources.Linux.Cgroups;
 

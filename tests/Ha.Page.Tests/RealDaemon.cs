@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Ha.Cli;
 using Ha.Engine.Transport;
-using Ha.Node.Commands;
 
 namespace Ha.Page.Tests;
 

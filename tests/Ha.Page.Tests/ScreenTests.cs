@@ -182,7 +182,7 @@ public sealed class ScreenTests(Browser browser)
     public async Task Over_the_network_a_token_opens_the_page()
     {
         await using var cluster = await PaperCluster.Start(Configuration);
-        await using var server = await ServedPage.Of(cluster, Ha.Node.Api.AccessLog.None);
+        await using var server = await ServedPage.Of(cluster, Ha.Daemon.Api.AccessLog.None);
         var (_, token, _) = await cluster.Run("token", "add", "ana", "--state", cluster.Folder);
         var page = await browser.Open(360);
         await page.GotoAsync(server.Address);

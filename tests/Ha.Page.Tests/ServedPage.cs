@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Ha.Node.Api;
-using Ha.Node.Settings;
-using Ha.Node.Web;
+using Ha.Daemon.Api;
+using Ha.Daemon.Settings;
+using Ha.Daemon.Web;
 
 namespace Ha.Page.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Ha.Node.Api;
+using Ha.Daemon.Api;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Text;
 using Ha.Api;
+using Ha.Daemon.Api;
+using Ha.Daemon.Web;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Web;
 
 namespace Ha.Page.Tests;
 

@@ -2,8 +2,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Ha.Node.Api;
-using Ha.Node.Settings;
+using Ha.Daemon.Api;
+using Ha.Daemon.Settings;
 using static Microsoft.Playwright.Assertions;
 
 namespace Ha.Page.Tests;

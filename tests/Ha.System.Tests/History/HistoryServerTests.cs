@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Ha.Daemon.Events;
 using Ha.History;
-using Ha.Node.Events;
 
 namespace Ha.Tests.History;
 

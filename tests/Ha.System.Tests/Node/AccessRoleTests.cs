@@ -1,8 +1,8 @@
 using System.Text;
 using Ha.Api;
+using Ha.Daemon.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
 using static Ha.Tests.Node.ApiPeer;
 
 namespace Ha.Tests.Node;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using Ha.Cli;
-using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
 

@@ -5,8 +5,8 @@ using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
+using Ha.Daemon.Api;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
 using Ha.Resources.Linux.Cgroups;
 using static Ha.Tests.Node.ApiPeer;
 

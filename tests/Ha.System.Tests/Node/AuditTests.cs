@@ -5,10 +5,10 @@ using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
+using Ha.Daemon.Api;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Events;
 using static Ha.Tests.Node.ApiPeer;
 
 namespace Ha.Tests.Node;

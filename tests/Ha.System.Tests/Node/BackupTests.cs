@@ -2,10 +2,10 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
 using Ha.Api;
+using Ha.Cli.Commands.Backups;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
 

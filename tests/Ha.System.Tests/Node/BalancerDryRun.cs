@@ -1,8 +1,8 @@
 using Ha.Api;
+using Ha.Daemon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 
 namespace Ha.Tests.Node;
 

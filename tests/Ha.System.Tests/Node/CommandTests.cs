@@ -4,9 +4,10 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Cli;
+using Ha.Cli.Commands.Backups;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
 
@@ -378,7 +379,7 @@ public sealed class CommandTests : IAsyncLifetime
     [Fact]
     public async Task Who_may_not_use_the_node_is_told_so()
     {
-        await using var node = await TestNode.Start(new Ha.Node.Api.SocketAuthorizer(new Nobody(), ownUserId: -1));
+        await using var node = await TestNode.Start(new Ha.Daemon.Api.SocketAuthorizer(new Nobody(), ownUserId: -1));
         System.IO.File.SetUnixFileMode(node.Socket, UnixFileMode.None);
         if (Environment.UserName == "root")
         {

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Ha.Api.Replies;
 using Ha.Cli.Text;
+using Ha.Daemon.Events;
 using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.ConfigFile;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

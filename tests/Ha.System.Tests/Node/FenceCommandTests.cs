@@ -1,10 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using Ha.Cli.Text;
+using Ha.Daemon.ClusterTests;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Metadata;
 

@@ -1,9 +1,9 @@
 using Ha.Api;
+using Ha.Cli.Commands.Backups;
+using Ha.Daemon.Api;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
 

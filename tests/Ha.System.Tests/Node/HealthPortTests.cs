@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ha.Node.Health;
+using Ha.Daemon.Health;
 
 namespace Ha.Tests.Node;
 

@@ -1,5 +1,5 @@
+using Ha.Daemon.Events;
 using Ha.History;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Ha.Api;
-using Ha.Node.Commands.Recipes;
+using Ha.Cli.Commands.Recipes;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Ha.Node.Health;
+using Ha.Daemon.Health;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node;

@@ -1,6 +1,6 @@
 using Ha.Api;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -4,7 +4,6 @@ using Ha.Api;
 using Ha.Cli;
 using Ha.Cli.Commands.Help;
 using Ha.InformationBase.ConfigFile;
-using Ha.Node.Commands;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Cli.Commands.Simulation;
-using Ha.Node.Api;
+using Ha.Daemon.Api;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;

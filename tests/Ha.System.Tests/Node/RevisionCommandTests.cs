@@ -1,9 +1,9 @@
 using System.Text;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -112,7 +112,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
     [InlineData("watchdog = /nonexistent/watchdog", "/nonexistent/watchdog does not exist")]
     public void A_restart_keeps_the_resources_only_if_the_next_daemon_can_start(string text, string? obstacle)
     {
-        var found = Ha.Node.Hosting.RestartCheck.Obstacle(Write("node.conf", $"nodes-file = \"{_node.Folder}/none\"\n{text}"), null);
+        var found = Ha.Daemon.Hosting.RestartCheck.Obstacle(Write("node.conf", $"nodes-file = \"{_node.Folder}/none\"\n{text}"), null);
         Assert.True(obstacle is null ? found is null : found?.Contains(obstacle, StringComparison.Ordinal), found);
     }
 
@@ -122,8 +122,8 @@ public sealed class SafeApplyTests : IAsyncLifetime
     public void A_restart_does_not_keep_the_resources_if_the_node_would_not_rejoin(string text, string obstacle)
     {
         var path = Write("node.conf", $"engine = embedded\nnodes-file = \"{_node.Folder}/none\"\n{text}");
-        var running = new Ha.Node.Settings.NodeSettings { Name = "n1", Engine = "embedded" };
-        Assert.Contains(obstacle, Ha.Node.Hosting.RestartCheck.Obstacle(path, running), StringComparison.Ordinal);
+        var running = new Ha.Daemon.Settings.NodeSettings { Name = "n1", Engine = "embedded" };
+        Assert.Contains(obstacle, Ha.Daemon.Hosting.RestartCheck.Obstacle(path, running), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
     public async Task A_preview_shows_the_differences_and_its_own_limits()
     {
         var path = Path.Combine(_node.Folder, "backup.tar");
-        File.WriteAllBytes(path, Ha.Node.Commands.BackupFile.Of(_node.View.Cib, "/nowhere", "/nowhere", DateTimeOffset.UnixEpoch));
+        File.WriteAllBytes(path, Ha.Cli.Commands.Backups.BackupFile.Of(_node.View.Cib, "/nowhere", "/nowhere", DateTimeOffset.UnixEpoch));
         await Run("apply", Write("a.conf", WithC));
         Assert.Matches("(?m)^- resources.c ", (await Run("restore", path, "--dry-run")).Out);
         _node.Become(_node.View.Cib, new Ha.Actors.Replication.EpochState.Inactive("forming", IsQuorate: true, TimeSpan.Zero));

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Cli.Commands.Failover;
-using Ha.Node.ClusterTests;
+using Ha.Daemon.ClusterTests;
 
 namespace Ha.Tests.Node;
 

@@ -1,4 +1,4 @@
-using Ha.Node.Events;
+using Ha.Daemon.Events;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node;

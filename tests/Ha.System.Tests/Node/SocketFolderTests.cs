@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Ha.Node.Api;
+using Ha.Daemon.Api;
 
 namespace Ha.Tests.Node;
 

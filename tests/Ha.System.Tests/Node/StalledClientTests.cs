@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Ha.Api;
+using Ha.Daemon.Api;
 using Ha.Health.Facts;
-using Ha.Node.Api;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Tests.Node;

@@ -1,13 +1,13 @@
 using System.Text;
 using Ha.Actors.Replication;
+using Ha.Cli.Commands.Service;
+using Ha.Daemon.Api;
+using Ha.Daemon.Events;
 using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Events;
 using Ha.Resources.Linux.Cgroups;
 
 namespace Ha.Tests.Node;

@@ -1,10 +1,10 @@
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Daemon.Events;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

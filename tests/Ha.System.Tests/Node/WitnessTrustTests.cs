@@ -2,12 +2,12 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Daemon.Hosting;
+using Ha.Daemon.Hosts;
+using Ha.Daemon.Settings;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Model;
-using Ha.Node.Hosting;
-using Ha.Node.Hosts;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Ha.Daemon;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Resources.Agents.Metadata;
 
 namespace Ha.Tests.Resources;

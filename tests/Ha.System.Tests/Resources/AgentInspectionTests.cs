@@ -1,7 +1,7 @@
+using Ha.Daemon.HostChecks;
+using Ha.Daemon.Settings;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
-using Ha.Node.Commands;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Resources;
 

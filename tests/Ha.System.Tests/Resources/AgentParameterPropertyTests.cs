@@ -1,7 +1,7 @@
+using Ha.Daemon;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Lsb;

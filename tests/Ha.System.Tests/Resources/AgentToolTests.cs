@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Ha.Api.CrmTools;
+using Ha.Daemon.Hosting;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
-using Ha.Node.Hosting;
 using Ha.Policy;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Ocf;

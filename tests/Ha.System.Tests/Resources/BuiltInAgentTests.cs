@@ -1,8 +1,8 @@
 using Ha.Api;
+using Ha.Daemon;
 using Ha.Health.Facts;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Tests.Database;
@@ -112,7 +112,7 @@ public sealed class BuiltInAgentTests : IDisposable
     // Whoever reads a cluster file for people asks the agents, too.
     [Fact]
     public void Nobody_in_the_program_reads_a_cluster_file_without_them() => Assert.DoesNotContain(
-        SourceTree.Files("src/Ha.Node", "*.cs").Concat(SourceTree.Files("src/Ha.Cli", "*.cs")),
+        SourceTree.Files("src/Ha.Daemon", "*.cs").Concat(SourceTree.Files("src/Ha.Cli", "*.cs")),
         path => File.ReadAllText(path) is var text
             && text.Contains("ClusterFileReader.Read", StringComparison.Ordinal)
             && !text.Contains(".Validation", StringComparison.Ordinal));

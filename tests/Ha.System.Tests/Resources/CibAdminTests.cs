@@ -2,12 +2,12 @@ using System.Diagnostics;
 using System.Xml.Linq;
 using Ha.Api;
 using Ha.Api.CrmTools;
+using Ha.Daemon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node;
 using Ha.Policy;
 
 namespace Ha.Tests.Resources;

@@ -1,6 +1,6 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Hosting;
 using Ha.InformationBase.Model;
-using Ha.Node.Hosting;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Ocf;
 using Ha.Tests.Node;

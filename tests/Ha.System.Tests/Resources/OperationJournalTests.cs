@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Ha.Daemon.Settings;
 using Ha.InformationBase.Model;
-using Ha.Node.Settings;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.Ocf;
 

@@ -2,11 +2,11 @@ using System.Diagnostics;
 using System.Xml.Linq;
 using System.Xml.XPath;
 using Ha.Api.CrmTools;
+using Ha.Daemon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node;
 using Ha.Policy;
 
 namespace Ha.Tests.Resources;

@@ -1,8 +1,8 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 using Ha.Resources.Agents;
 
 namespace Ha.Tests.InformationBase;

@@ -1,7 +1,7 @@
+using Ha.Daemon.Hosting;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Hosting;
 
 namespace Ha.Tests.Database;
 

@@ -1,5 +1,5 @@
+using Ha.Cli.Commands.Recipes;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands.Recipes;
 using Ha.Postgres;
 using Ha.Resources.Linux.Distributions;
 

@@ -2,11 +2,11 @@ using System.Net;
 using System.Text;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.Daemon.Settings;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.Engine.Views;
 using Ha.InformationBase.Model;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Engine;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using Ha.Api.Replies;
+using Ha.Cli.Commands.Clusters;
 using Ha.Engine;
 using Ha.Engine.Transport;
-using Ha.Node.Commands;
 
 namespace Ha.Tests.Engine;
 

@@ -1,10 +1,10 @@
 using Ha.Actors.Checks;
 using Ha.Cli.Commands.Queries;
+using Ha.Daemon.Hosts;
 using Ha.Health;
 using Ha.Health.Facts;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
-using Ha.Node.Hosts;
 using Ha.Resources.Checks;
 
 namespace Ha.Tests.Health;

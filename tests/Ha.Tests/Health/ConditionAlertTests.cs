@@ -1,11 +1,11 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Alerts;
+using Ha.Daemon.Events;
 using Ha.Health;
 using Ha.Health.Alerts;
 using Ha.Health.Sources;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Alerts;
-using Ha.Node.Events;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Health;

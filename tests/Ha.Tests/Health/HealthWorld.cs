@@ -2,9 +2,9 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Daemon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Policy;
 using Ha.Tests.Policy;
 

@@ -1,5 +1,5 @@
+using Ha.Daemon.Metrics;
 using Ha.InformationBase.Records;
-using Ha.Node.Metrics;
 
 namespace Ha.Tests.Health;
 

@@ -1,9 +1,9 @@
+using Ha.Daemon.WitnessStore;
 using Ha.Health.Sources;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.WitnessStore;
 
 namespace Ha.Tests.Health;
 

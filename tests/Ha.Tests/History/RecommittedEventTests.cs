@@ -1,10 +1,10 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Daemon.Events;
+using Ha.Daemon.Settings;
 using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.History;
 

@@ -1,6 +1,6 @@
+using Ha.Daemon;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
-using Ha.Node;
 
 namespace Ha.Tests.InformationBase;
 

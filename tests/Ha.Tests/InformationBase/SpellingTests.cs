@@ -1,8 +1,8 @@
+using Ha.Daemon;
+using Ha.Daemon.Settings;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
-using Ha.Node.Settings;
 using Ha.Policy.Scheduling.Unpack;
 using Ha.Vrrp.Config;
 

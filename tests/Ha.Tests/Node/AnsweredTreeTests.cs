@@ -1,5 +1,4 @@
 using Ha.Cli;
-using Ha.Node.Commands;
 
 namespace Ha.Tests.Node;
 

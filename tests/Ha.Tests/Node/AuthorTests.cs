@@ -1,8 +1,8 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Daemon.Events;
 using Ha.History;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

@@ -1,5 +1,5 @@
-using Ha.Node.Settings;
-using Ha.Node.Web;
+using Ha.Daemon.Settings;
+using Ha.Daemon.Web;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node;

@@ -1,7 +1,7 @@
 using System.Text;
 using Ha.Api;
+using Ha.Daemon.Settings;
 using Ha.Engine.Transport;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Node;
 

@@ -1,4 +1,4 @@
-using Ha.Node.Commands;
+using Ha.Cli;
 
 namespace Ha.Tests.Node;
 

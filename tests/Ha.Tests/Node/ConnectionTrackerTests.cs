@@ -1,5 +1,5 @@
 using System.Net;
-using Ha.Node.Hosting;
+using Ha.Daemon.Hosting;
 using Ha.Resources.Agents.Vip;
 using Microsoft.Extensions.Time.Testing;
 using PacketDotNet;

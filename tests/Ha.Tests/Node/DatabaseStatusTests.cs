@@ -1,13 +1,13 @@
 using Ha.Actors.Replication;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.Daemon;
+using Ha.Daemon.Metrics;
 using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
-using Ha.Node.Metrics;
 using Ha.Policy;
 using Ha.Tests.InformationBase;
 using Ha.Tests.Policy;

@@ -1,9 +1,9 @@
 using System.Net;
+using Ha.Daemon.Alerts;
+using Ha.Daemon.Api;
+using Ha.Daemon.HostChecks;
+using Ha.Daemon.Settings;
 using Ha.InformationBase.Model;
-using Ha.Node.Alerts;
-using Ha.Node.Api;
-using Ha.Node.Commands.HostChecks;
-using Ha.Node.Settings;
 using Ha.Resources.Tls;
 
 namespace Ha.Tests.Node;

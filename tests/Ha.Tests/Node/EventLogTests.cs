@@ -1,8 +1,8 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

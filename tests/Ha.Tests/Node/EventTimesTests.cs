@@ -1,7 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

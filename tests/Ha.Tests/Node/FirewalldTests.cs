@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ha.Node.Commands.HostChecks;
+using Ha.Daemon.HostChecks;
 using Ha.Resources.Network;
 using Ha.Tests.Resources;
 

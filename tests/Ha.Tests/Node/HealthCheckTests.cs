@@ -1,9 +1,9 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Health;
 using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Health;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Ha.Daemon.Events;
 using Ha.History;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

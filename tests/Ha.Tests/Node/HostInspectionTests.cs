@@ -1,6 +1,6 @@
+using Ha.Daemon.HostChecks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands.HostChecks;
 using Ha.Tests.Resources;
 
 namespace Ha.Tests.Node;

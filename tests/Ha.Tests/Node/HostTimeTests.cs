@@ -1,7 +1,7 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Api;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Api;
 
 namespace Ha.Tests.Node;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Ha.Node.Hosting;
+using Ha.Daemon.Hosting;
 using Ha.Resources.Linux;
 
 namespace Ha.Tests.Node;

@@ -2,13 +2,13 @@ using System.Text;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Clusters;
 using Ha.Cli.Text;
+using Ha.Daemon.Settings;
 using Ha.Engine;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands;
-using Ha.Node.Settings;
 using Ha.Policy;
 
 namespace Ha.Tests.Node;

@@ -1,9 +1,9 @@
 using Ha.Actors.Replication;
 using Ha.Api.Replies;
+using Ha.Daemon.Events;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Events;
 
 namespace Ha.Tests.Node;
 

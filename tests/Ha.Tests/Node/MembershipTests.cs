@@ -4,13 +4,13 @@ using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Views;
+using Ha.Daemon.Api;
+using Ha.Daemon.Hosting;
 using Ha.Engine;
 using Ha.Engine.Transport;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Hosting;
 using Ha.Policy;
 
 namespace Ha.Tests.Node;
@@ -112,9 +112,9 @@ public sealed class MembershipTests : IDisposable
     public void Adding_and_removing_a_node_are_events_with_their_author()
     {
         Start("n1", "n2", "n3");
-        Assert.StartsWith("alice added node n4", Ha.Node.Events.EventLog.Describe("alice", Add("n4")), StringComparison.Ordinal);
+        Assert.StartsWith("alice added node n4", Ha.Daemon.Events.EventLog.Describe("alice", Add("n4")), StringComparison.Ordinal);
         Commit(Add("n4"));
-        Assert.Equal("alice requested the removal of node n4", Ha.Node.Events.EventLog.Describe("alice", Remove("n4").Change!));
+        Assert.Equal("alice requested the removal of node n4", Ha.Daemon.Events.EventLog.Describe("alice", Remove("n4").Change!));
     }
 
     [Fact]

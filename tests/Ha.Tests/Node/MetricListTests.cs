@@ -1,4 +1,4 @@
-using Ha.Node.Metrics;
+using Ha.Daemon.Metrics;
 
 namespace Ha.Tests.Node;
 

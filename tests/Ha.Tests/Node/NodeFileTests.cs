@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text;
 using Ha.Api;
+using Ha.Daemon.Hosting;
+using Ha.Daemon.Settings;
 using Ha.Hocon;
-using Ha.Node.Hosting;
-using Ha.Node.Settings;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;

@@ -1,6 +1,6 @@
 using System.Net;
+using Ha.Daemon.Settings;
 using Ha.Engine;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Node;
 

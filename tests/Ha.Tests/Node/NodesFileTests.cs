@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
+using Ha.Daemon.Settings;
 using Ha.Engine;
 using Ha.Hocon;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Node;
 

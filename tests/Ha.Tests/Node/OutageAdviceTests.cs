@@ -6,12 +6,12 @@ using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
+using Ha.Daemon.Events;
+using Ha.Daemon.Hosting;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
-using Ha.Node.Hosting;
 using Ha.Policy;
 using Ha.Tests.Policy;
 

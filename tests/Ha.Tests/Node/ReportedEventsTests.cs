@@ -1,11 +1,11 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Views;
+using Ha.Daemon.Alerts;
+using Ha.Daemon.Events;
 using Ha.Health.Alerts;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
-using Ha.Node.Alerts;
-using Ha.Node.Events;
 using Ha.Policy;
 using Ha.Tests.Policy;
 

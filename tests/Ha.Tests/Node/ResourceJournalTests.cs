@@ -1,6 +1,6 @@
 using Ha.Api.Replies;
+using Ha.Daemon.Hosts;
 using Ha.InformationBase.Model;
-using Ha.Node.Hosts;
 using Ha.Tests.Health;
 
 namespace Ha.Tests.Node;

@@ -1,4 +1,4 @@
-using Ha.Node.Commands;
+using Ha.Cli.Commands.Access;
 
 namespace Ha.Tests.Node;
 

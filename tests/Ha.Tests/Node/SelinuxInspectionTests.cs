@@ -1,4 +1,4 @@
-using Ha.Node.Commands.HostChecks;
+using Ha.Daemon.HostChecks;
 using Ha.Tests.Resources;
 
 namespace Ha.Tests.Node;

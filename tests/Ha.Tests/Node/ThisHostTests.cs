@@ -1,5 +1,5 @@
+using Ha.Daemon.Hosting;
 using Ha.InformationBase.Records;
-using Ha.Node.Hosting;
 
 namespace Ha.Tests.Node;
 

@@ -1,5 +1,5 @@
+using Ha.Daemon.Events;
 using Ha.InformationBase.Model;
-using Ha.Node.Events;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Tests.Node;

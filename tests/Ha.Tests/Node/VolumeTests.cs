@@ -1,7 +1,7 @@
 using System.Net;
+using Ha.Cli.Commands.Storage;
+using Ha.Daemon.HostChecks;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands.HostChecks;
-using Ha.Node.Commands.Storage;
 using Ha.Tests.Health;
 using Ha.Tests.Resources;
 

@@ -1,6 +1,6 @@
+using Ha.Daemon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Policy;
 
 namespace Ha.Tests.Policy;

@@ -1,10 +1,10 @@
 using System.Text;
 using Ha.Api;
+using Ha.Cli.Commands.Recipes;
+using Ha.Daemon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
-using Ha.Node.Commands.Recipes;
 
 namespace Ha.Tests.Readiness;
 

@@ -1,10 +1,10 @@
 using System.Text;
+using Ha.Daemon;
+using Ha.Daemon.Api;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
-using Ha.Node.Api;
 
 namespace Ha.Tests.Readiness;
 

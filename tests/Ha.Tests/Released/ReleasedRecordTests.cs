@@ -1,4 +1,7 @@
 using Ha.Api.Views;
+using Ha.Cli.Commands.Backups;
+using Ha.Daemon.Api;
+using Ha.Daemon.Hosts;
 using Ha.Databases;
 using Ha.Health.Facts;
 using Ha.Health.Records;
@@ -6,9 +9,6 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.Mariadb;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Hosts;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 

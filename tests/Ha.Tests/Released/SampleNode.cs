@@ -1,14 +1,14 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using Ha.Actors.Replication;
+using Ha.Cli.Commands.Service;
+using Ha.Daemon.Api;
+using Ha.Daemon.Settings;
+using Ha.Daemon.Web;
 using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Settings;
-using Ha.Node.Web;
 using Ha.Resources.Linux.Cgroups;
 using Microsoft.AspNetCore.Http;
 

@@ -1,16 +1,16 @@
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Cli.Commands.Backups;
+using Ha.Daemon.Api;
+using Ha.Daemon.Hosting;
+using Ha.Daemon.Hosts;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
-using Ha.Node.Hosts;
 using Ha.Policy;
 
 namespace Ha.Tests.Released;

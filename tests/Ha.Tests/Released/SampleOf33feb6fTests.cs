@@ -1,13 +1,13 @@
 using Ha.Api.Views;
+using Ha.Cli.Commands.Backups;
+using Ha.Daemon.Api;
+using Ha.Daemon.Hosting;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Hosting;
 using Ha.Policy;
 
 namespace Ha.Tests.Released;

@@ -13,7 +13,7 @@ namespace Ha.Tests.Released;
 /// </summary>
 public sealed class StoredNameTests
 {
-    private static readonly string[] s_jsonAssemblies = ["Ha.Api", "Ha.Cli", "Ha.History", "Ha.Vrrp", "ha"];
+    private static readonly string[] s_jsonAssemblies = ["Ha.Api", "Ha.Cli", "Ha.History", "Ha.Vrrp", "Ha.Daemon"];
 
     [Theory, InlineData("adef640"), InlineData("33feb6f")]
     public void Every_name_that_a_release_wrote_to_the_log_still_exists(string release) =>

@@ -2,15 +2,15 @@ using System.Diagnostics.Metrics;
 using System.Reflection;
 using System.Text;
 using Ha.Api;
+using Ha.Cli;
+using Ha.Daemon;
+using Ha.Daemon.Api;
+using Ha.Daemon.Metrics;
+using Ha.Daemon.Settings;
+using Ha.Daemon.Web;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
-using Ha.Node.Api;
-using Ha.Node.Commands;
-using Ha.Node.Metrics;
-using Ha.Node.Settings;
-using Ha.Node.Web;
 using Microsoft.AspNetCore.Routing;
 
 namespace Ha.Tests.Released;
@@ -108,7 +108,7 @@ public abstract class SurfaceTests(string release)
     public void Every_JSON_schema_is_declared()
     {
         var ofReplies =
-            from assembly in (string[])["Ha.Api", "Ha.Cli", "Ha.Vrrp", "ha"]
+            from assembly in (string[])["Ha.Api", "Ha.Cli", "Ha.Vrrp", "Ha.Daemon"]
             from type in Assembly.Load(assembly).GetTypes()
             let property = type.GetProperty("Schema")
             where property?.PropertyType == typeof(string) && !type.IsAbstract

@@ -1,5 +1,5 @@
+using Ha.Cli.Commands.Takeover;
 using Ha.Hocon;
-using Ha.Node.Takeover;
 using Ha.Resources.Agents;
 
 namespace Ha.Tests.Resources;

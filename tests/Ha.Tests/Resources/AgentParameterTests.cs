@@ -1,7 +1,7 @@
+using Ha.Daemon;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Resources.Agents.Vip;
 
 namespace Ha.Tests.Resources;

@@ -1,6 +1,6 @@
+using Ha.Cli.Commands.Recipes;
 using Ha.InformationBase.Model;
 using Ha.Mariadb;
-using Ha.Node.Commands.Recipes;
 using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Tests.Resources;

@@ -1,8 +1,8 @@
+using Ha.Daemon;
 using Ha.Health.Records;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
-using Ha.Node;
 using Ha.Resources.Agents.Vip;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Resources.Agents.Vip.Provider;

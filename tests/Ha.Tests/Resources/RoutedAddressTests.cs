@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using Ha.Daemon;
+using Ha.Daemon.HostChecks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
-using Ha.Node.Commands.HostChecks;
 using Ha.Policy.Live;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Tests.Policy;

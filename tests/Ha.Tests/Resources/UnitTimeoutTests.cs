@@ -1,6 +1,6 @@
+using Ha.Daemon.HostChecks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Commands;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Dbus;

@@ -1,7 +1,7 @@
 using Ha.Api;
+using Ha.Daemon.Hosting;
+using Ha.Daemon.Settings;
 using Ha.Hocon;
-using Ha.Node.Hosting;
-using Ha.Node.Settings;
 using Ha.Resources.Watchdog;
 using Ha.Tests.Node;
 

@@ -263,11 +263,11 @@ public sealed class WatchdogTests
     [Fact]
     public void A_missing_device_is_named_by_the_check_and_by_the_daemon()
     {
-        var settings = new Ha.Node.Settings.NodeSettings { Watchdog = "/nonexistent/watchdog" };
-        var found = Ha.Node.Hosting.HostWatchdog.CheckDevice(settings, "node.conf", WatchdogDrivers.OfHost);
+        var settings = new Ha.Daemon.Settings.NodeSettings { Watchdog = "/nonexistent/watchdog" };
+        var found = Ha.Daemon.Hosting.HostWatchdog.CheckDevice(settings, "node.conf", WatchdogDrivers.OfHost);
         Assert.Equal("HA3104", Assert.Single(found).Code);
         var error = Assert.Throws<IOException>(
-            () => Ha.Node.Hosting.HostWatchdog.Of(settings, "boot", _ => false, _ => { }));
+            () => Ha.Daemon.Hosting.HostWatchdog.Of(settings, "boot", _ => false, _ => { }));
         Assert.Contains("correct the 'watchdog' setting in node.conf", error.Message, StringComparison.Ordinal);
     }
 

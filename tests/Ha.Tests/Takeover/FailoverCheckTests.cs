@@ -1,7 +1,7 @@
 using Ha.Actors.Messaging;
+using Ha.Cli.Commands.Takeover;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Takeover;
 
 namespace Ha.Tests.Takeover;
 

@@ -1,5 +1,5 @@
 using Ha.Api;
-using Ha.Node.Takeover;
+using Ha.Cli.Commands.Takeover;
 
 namespace Ha.Tests.Takeover;
 

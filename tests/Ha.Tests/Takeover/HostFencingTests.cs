@@ -1,9 +1,9 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
+using Ha.Cli.Commands.Takeover;
+using Ha.Daemon.Settings;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node.Settings;
-using Ha.Node.Takeover;
 using Ha.Resources.Secrets;
 using Ha.Tests.Resources;
 

@@ -2,9 +2,9 @@ using System.Xml.Linq;
 using Ha.Actors.Messaging;
 using Ha.Api;
 using Ha.Api.CrmTools;
+using Ha.Cli.Commands.Takeover;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Takeover;
 using Ha.Resources.Secrets;
 using Ha.Tests.Health;
 

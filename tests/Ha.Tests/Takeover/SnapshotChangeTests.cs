@@ -1,4 +1,4 @@
-using Ha.Node.Takeover;
+using Ha.Cli.Commands.Takeover;
 
 namespace Ha.Tests.Takeover;
 

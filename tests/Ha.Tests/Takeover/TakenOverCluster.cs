@@ -1,13 +1,13 @@
 using System.Xml.Linq;
 using Ha.Actors.Messaging;
 using Ha.Api.CrmTools;
+using Ha.Cli.Commands.Takeover;
+using Ha.Daemon;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node;
-using Ha.Node.Takeover;
 using Ha.Resources.Secrets;
 
 namespace Ha.Tests.Takeover;

@@ -1,12 +1,12 @@
 using System.Xml.Linq;
 using Ha.Api.CrmTools;
 using Ha.Cli.Commands.Config;
+using Ha.Cli.Commands.Takeover;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Import;
-using Ha.Node.Takeover;
 
 namespace Ha.Tests.Takeover;
 

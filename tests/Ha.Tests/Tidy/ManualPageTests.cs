@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using Ha.Daemon;
+using Ha.Daemon.Settings;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
-using Ha.Node;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Tidy;
 

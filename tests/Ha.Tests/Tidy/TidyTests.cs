@@ -32,12 +32,9 @@ public sealed partial class TidyTests
         ["Ha.Simulation"] = ["Ha.Actors", "Ha.Api", "Ha.Balancing", "Ha.Engine", "Ha.Vrrp"],
         ["Ha.Health"] = ["Ha.Actors", "Ha.Databases"],
         ["Ha.Api"] = ["Ha.Health"],
-        ["Ha.Cli"] = ["Ha.Api", "Ha.Simulation", "Ha.Vrrp"],
-        ["Ha.Node"] =
-        [
-            "Ha.Actors", "Ha.Api", "Ha.Cib", "Ha.Cli", "Ha.Engine", "Ha.History", "Ha.Hocon", "Ha.Mariadb", "Ha.Policy",
-            "Ha.Postgres", "Ha.Redis", "Ha.Resources", "Ha.Vrrp",
-        ],
+        ["Ha.Daemon"] = ["Ha.Api", "Ha.Engine", "Ha.History", "Ha.Mariadb", "Ha.Postgres", "Ha.Redis", "Ha.Vrrp"],
+        ["Ha.Cli"] = ["Ha.Daemon", "Ha.Simulation"],
+        ["Ha.Node"] = ["Ha.Cli"],
     };
 
     [Fact]
@@ -53,12 +50,6 @@ public sealed partial class TidyTests
             Assert.Equal(s_references[project], known);
         }
     }
-
-    [Fact]
-    public void The_daemon_does_not_import_the_command_line() => Assert.DoesNotContain(
-        SourceTree.Files("src/Ha.Node", "*.cs"),
-        path => !path.Split('/').Any(part => part is "Commands" or "Takeover" or "Program.cs")
-            && File.ReadAllText(path).Contains("Ha.Cli", StringComparison.Ordinal));
 
     [Fact]
     public void Files_and_lines_keep_their_length()

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Ha.Node.Commands;
+using Ha.Cli;
 
 namespace Ha.Tests.Vrrp;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Ha.Node.Commands;
+using Ha.Cli;
 
 namespace Ha.Tests.Vrrp;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Ha.Api;
+using Ha.Cli;
 using Ha.Hocon;
 using Ha.InformationBase.Xml;
-using Ha.Node.Commands;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Xml;

@@ -1,7 +1,7 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Alerts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Alerts;
 using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using Ha.Daemon.Alerts;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
-using Ha.Node.Alerts;
 using Ha.Resources.Proxy;
 using Ha.Resources.Secrets;
 

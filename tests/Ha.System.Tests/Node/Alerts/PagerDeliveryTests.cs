@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using Ha.Daemon.Alerts;
 using Ha.Health;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Alerts;
 using Ha.Resources.Proxy;
 
 namespace Ha.Tests.Node.Alerts;

@@ -4,12 +4,12 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
 using Ha.Actors.Replication;
+using Ha.Daemon.Api;
+using Ha.Daemon.Metrics;
+using Ha.Daemon.Settings;
+using Ha.Daemon.Web;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Api;
-using Ha.Node.Metrics;
-using Ha.Node.Settings;
-using Ha.Node.Web;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node.Metrics;

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Ha.Node.Metrics;
+using Ha.Daemon.Metrics;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node.Metrics;

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Ha.Node.Api;
+using Ha.Daemon.Api;
 using Ha.Tests.Tidy;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -53,7 +53,7 @@ public sealed class OpenApiTests : IAsyncLifetime
     [Fact]
     public void Every_query_parameter_that_the_server_reads_is_documented()
     {
-        var read = Directory.GetFiles(Path.Combine(SourceTree.Root, "src/Ha.Node/Api"))
+        var read = Directory.GetFiles(Path.Combine(SourceTree.Root, "src/Ha.Daemon/Api"))
             .SelectMany(file => Regex.Matches(File.ReadAllText(file), @"\b(Text|Number|Flag|Since|Until)\(""(\w+)""\)"))
             .Select(match => $"{match.Groups[2]} {match.Groups[1].Value switch { "Number" => "integer", "Flag" => "boolean", _ => "string" }}");
         Assert.Equal(

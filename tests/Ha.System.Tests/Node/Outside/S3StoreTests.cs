@@ -1,9 +1,9 @@
 using Ha.Actors.Replication;
 using Ha.Actors.WitnessStore;
+using Ha.Daemon.Settings;
+using Ha.Daemon.WitnessStore;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Settings;
-using Ha.Node.WitnessStore;
 using static Ha.Tests.Node.Outside.TagHandling;
 
 namespace Ha.Tests.Node.Outside;

@@ -3,8 +3,8 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Ha.Daemon.Settings;
 using Ha.InformationBase.Model;
-using Ha.Node.Settings;
 
 namespace Ha.Tests.Node.Outside;
 

@@ -1,9 +1,9 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Alerts;
+using Ha.Daemon.Events;
 using Ha.History;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
-using Ha.Node.Alerts;
-using Ha.Node.Events;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Ha.Tests.Node.Alerts;

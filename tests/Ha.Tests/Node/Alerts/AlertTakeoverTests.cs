@@ -1,8 +1,8 @@
 using Ha.Actors.Replication;
+using Ha.Daemon.Alerts;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
-using Ha.Node.Alerts;
 
 namespace Ha.Tests.Node.Alerts;
 

@@ -1,6 +1,6 @@
+using Ha.Daemon.Alerts;
 using Ha.Health.Alerts;
 using Ha.InformationBase.Records;
-using Ha.Node.Alerts;
 
 namespace Ha.Tests.Node.Alerts;
 

@@ -1,10 +1,10 @@
 using System.Text;
 using Ha.Balancing;
+using Ha.Daemon;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Vrrp.Config;
 

@@ -1,8 +1,8 @@
 using System.Text;
+using Ha.Daemon;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.Node;
 using Ha.Resources.Agents.Vip;
 using Ha.Vrrp.Config;
 using Ha.Vrrp.Protocol;

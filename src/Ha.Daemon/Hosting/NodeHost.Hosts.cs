@@ -1,0 +1,39 @@
+using Akka.Event;
+using Ha.Daemon.Api;
+using Ha.Daemon.Hosts;
+using Ha.Engine;
+using Ha.Resources.Linux;
+using Ha.Resources.Secrets;
+
+namespace Ha.Daemon.Hosting;
+
+/// <summary>Connects the requests that nodes send each other outside the log.</summary>
+internal sealed partial class NodeHost
+{
+    private HostService? _hosts;
+
+    /// <inheritdoc/>
+    public HostService HostService => _hosts ??= new HostService(
+        _settings, this, () => (_link as EmbeddedLink)?.ReloadKey() ?? "",
+        () => Volatile.Read(ref _isLeaveRequested) ? Task.CompletedTask : Leave(), Warn);
+
+    /// <inheritdoc/>
+    public required ICommandLines Commands { get; init; }
+
+    private SecretStore OpenSecrets()
+    {
+        var store = _settings.OpenSecrets();
+        store.Fetched = HostService.Secrets.Fetched;
+        return store;
+    }
+
+    private void CloseStore()
+    {
+        HostService.Dispose();
+        _store.Dispose();
+        if (HostService.Shutdown.Finish() is { Length: > 0 } text)
+        {
+            new ConsoleLog(LogLevel.InfoLevel).Write(LogLevel.WarningLevel, _settings.Name, text);
+        }
+    }
+}

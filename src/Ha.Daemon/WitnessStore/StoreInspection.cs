@@ -1,0 +1,47 @@
+using System.Security.Cryptography;
+using Ha.Actors.WitnessStore;
+using Ha.Daemon.Settings;
+using Ha.Hocon;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
+
+namespace Ha.Daemon.WitnessStore;
+
+/// <summary>Tests the witness store from this host, for <c>ha check</c> and <c>ha apply</c>.</summary>
+internal static class StoreInspection
+{
+    /// <summary>Refuses a store that is unsafe. One that fails only gets a warning, because its outage must not block
+    /// other changes.</summary>
+    public static async Task<IReadOnlyList<Diagnostic>> Of(Configuration configuration, NodeSettings settings)
+    {
+        if (StoreWitness.UrlOf(configuration) is not { } url || !Environment.IsPrivilegedProcess)
+        {
+            return [];
+        }
+
+        var probe = new StoreProbe(
+            new S3Store(settings.OpenSecrets(), settings.Proxy(isDaemon: false)), url, $"ha-check.test-{settings.Name}",
+            RandomNumberGenerator.GetHexString(16));
+        var origin = configuration.Properties.FindFirst(StoreWitness.Option)!.Value.Origin;
+        var (at, diagnostics) = (new Position(origin.File ?? "", origin.Line, origin.Column), new DiagnosticList());
+        var problem = await probe.TestConditions();
+        if (problem.StartsWith(StoreProbe.Unsuitable, StringComparison.Ordinal))
+        {
+            diagnostics.Error("HA2242", at, problem, "use a store with atomic conditional writes, or a witness node");
+        }
+        else if (problem.Length > 0)
+        {
+            diagnostics.Warning("HA2243", at, $"{settings.Name} cannot use the witness store, because {problem}");
+        }
+
+        return diagnostics.Items;
+    }
+
+    /// <summary>Returns why a file should not replace a store that works, or null.</summary>
+    public static string? WhyNotReplaced(Configuration running, ClusterFile file) =>
+        StoreInUse.Of(running) is { } store && file.Diagnostics.Any(one => one.Code == "HA2243")
+        && StoreWitness.UrlOf(file.Configuration!) != store.Url
+            ? "The file's witness-store does not work, and would replace one that does. Nothing was changed. Correct the URL, or add --yes to apply it anyway."
+            : null;
+}
