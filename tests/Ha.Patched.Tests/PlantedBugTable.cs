@@ -1,6 +1,7 @@
 using Ha.InformationBase.Model;
 using Ha.Simulation;
 using Ha.Simulation.Faults;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Patched.Tests;
 

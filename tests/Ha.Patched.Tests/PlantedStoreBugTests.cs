@@ -1,5 +1,5 @@
 using Ha.Actors;
-using Ha.Simulation;
+using Ha.Simulation.Tests.Runs;
 using Xunit.Abstractions;
 
 namespace Ha.Patched.Tests;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Fakes;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Tests;
 

@@ -4,6 +4,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
 using Ha.Simulation.Fakes;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Tests;
 

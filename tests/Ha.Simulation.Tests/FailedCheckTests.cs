@@ -1,4 +1,4 @@
-using Ha.Simulation.Services;
+using Ha.Simulation.Tests.Services;
 
 namespace Ha.Simulation.Tests;
 

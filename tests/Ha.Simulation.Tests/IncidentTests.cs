@@ -1,3 +1,5 @@
+using Ha.Simulation.Tests.Runs;
+
 namespace Ha.Simulation.Tests;
 
 /// <summary>Chosen incidents on chosen installations: the pauses that a cluster rides out, and the known

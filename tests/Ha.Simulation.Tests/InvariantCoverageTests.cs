@@ -1,6 +1,6 @@
 using Ha.Simulation.Faults;
-using Ha.Simulation.Invariants;
-using Ha.Simulation.Services;
+using Ha.Simulation.Tests.Runs;
+using Ha.Simulation.Tests.Services;
 
 namespace Ha.Simulation.Tests;
 

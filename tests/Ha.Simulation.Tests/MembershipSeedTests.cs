@@ -1,3 +1,5 @@
+using Ha.Simulation.Tests.Runs;
+
 namespace Ha.Simulation.Tests;
 
 /// <summary>Nodes are added, removed and replaced while hosts fail.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Ha.Simulation.Faults;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Tests;
 

@@ -1,7 +1,7 @@
 using Ha.Actors.Readiness;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
-using Ha.Simulation.Services;
+using Ha.Simulation.Tests.Services;
 
 namespace Ha.Simulation.Tests;
 

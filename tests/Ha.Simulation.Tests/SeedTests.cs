@@ -1,4 +1,5 @@
 using Ha.Simulation.Faults;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Tests;
 

@@ -1,3 +1,5 @@
+using Ha.Simulation.Tests.Runs;
+
 namespace Ha.Simulation.Tests;
 
 /// <summary>Prints the trace hash of each seed. Equal output of two builds shows that a change has kept the

@@ -5,7 +5,7 @@ using Ha.Api.Views;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.Resources.Checks;
-using Ha.Simulation.Services;
+using Ha.Simulation.Tests.Services;
 
 namespace Ha.Simulation.Tests;
 

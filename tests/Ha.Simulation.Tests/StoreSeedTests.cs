@@ -1,3 +1,5 @@
+using Ha.Simulation.Tests.Runs;
+
 namespace Ha.Simulation.Tests;
 
 /// <summary>Runs <see cref="StoreRun"/> over many seeds.</summary>

@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Invariants;
 

@@ -1,6 +1,6 @@
 using Ha.InformationBase.Model;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>The totals of a batch of simulation runs, one per seed. <see cref="Run"/> executes a batch in parallel on
 /// all cores.</summary>

@@ -3,9 +3,8 @@ using Ha.Actors.Replication;
 using Ha.Engine.Views;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Engine;
-using Ha.Simulation.Fakes;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 // The incidents of an availability run. Each states what it may affect, and ends its own fault.
 public sealed partial class AvailabilityRun

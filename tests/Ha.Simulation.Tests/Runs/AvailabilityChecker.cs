@@ -1,7 +1,8 @@
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
+using Ha.Simulation.Invariants;
 
-namespace Ha.Simulation.Invariants;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>Checks that nothing is stopped or fenced without need (invariant S40). The run says what each incident may
 /// affect; everything else is healthy and must be left alone.</summary>

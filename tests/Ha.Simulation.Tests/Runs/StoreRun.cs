@@ -4,7 +4,7 @@ using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Simulation.Fakes;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>A way in which a witness store breaks its promises.</summary>
 public enum StoreDefect

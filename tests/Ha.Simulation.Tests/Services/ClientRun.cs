@@ -1,6 +1,6 @@
 using Ha.InformationBase.Model;
 
-namespace Ha.Simulation.Services;
+namespace Ha.Simulation.Tests.Services;
 
 /// <summary>A simulation run in which an application, a routed address or a balancer breaks on some hosts, often
 /// together with another event. Clients must be served again as soon as one host can serve them.</summary>

@@ -1,4 +1,4 @@
-namespace Ha.Simulation.Services;
+namespace Ha.Simulation.Tests.Services;
 
 /// <summary>Something that is wrong with a service on one host.</summary>
 public enum ServiceFault

@@ -1,6 +1,7 @@
-using Ha.Simulation.Services;
+using Ha.Simulation.Invariants;
+using Ha.Simulation.Tests.Services;
 
-namespace Ha.Simulation.Invariants;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>Lists all invariants of the simulation, with their numbers and the code that checks them.</summary>
 /// <remarks>S invariants are safety properties, checked after every event. L invariants are liveness properties,

@@ -1,4 +1,4 @@
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>The cluster of an <see cref="AvailabilityRun"/>.</summary>
 /// <param name="Timings">The speed of its engine, fence device and hosts.</param>

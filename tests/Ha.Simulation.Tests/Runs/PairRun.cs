@@ -3,7 +3,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Fakes;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>A simulation run in which two nodes lose each other several times, while an administrator changes the
 /// configuration on both. Even seeds have fencing, and odd ones fail over without it.</summary>

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using Ha.Cli;
+using Ha.Cli.Commands.Help;
 
-namespace Ha.Cli.Commands.Help;
+namespace Ha.Tests.Node;
 
 /// <summary>Generates docs/commands.md and docs/configuration-reference.md.</summary>
 internal static class ReferencePages

@@ -3,8 +3,9 @@ using Ha.Health;
 using Ha.Health.Sources;
 using Ha.InformationBase.Readiness;
 using Ha.Policy;
+using Ha.Simulation.Invariants;
 
-namespace Ha.Simulation.Invariants;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>Checks that the status is true (R1) and that every outage is alerted (R2), for one incident at a time.
 /// <see cref="ReportingChecker"/> must allow for any number of overlapping faults, so its time limit is much

@@ -1,6 +1,6 @@
 using Ha.Actors.Replication;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 // The incidents in which a host, the switch or a disk stalls and then continues.
 public sealed partial class AvailabilityRun

@@ -4,7 +4,7 @@ using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>A simulation run that checks availability. A healthy cluster of 2 to 7 nodes meets one ordinary incident at
 /// a time, so the right outcome is known exactly: what may be stopped or fenced, and how long a failover may take. The

@@ -1,9 +1,9 @@
 using System.Net;
 using Ha.InformationBase.Model;
 using Ha.Resources.Network;
-using Ha.Simulation.Fakes;
+using Ha.Simulation.Tests.Runs;
 
-namespace Ha.Simulation.Services;
+namespace Ha.Simulation.Tests.Services;
 
 /// <summary>One host's view of the clients of a <see cref="SimulatedService"/>.</summary>
 internal sealed class ServiceNetwork(SimulatedCluster cluster, SimulatedService simulated, SimulatedHost host)

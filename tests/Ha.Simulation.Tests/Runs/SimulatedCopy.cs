@@ -11,7 +11,7 @@ using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>A copy of a host that boots beside it with the same name, log and address, like a restored virtual machine.
 /// No fence device controls it. The address reaches only one of the two at a time.</summary>

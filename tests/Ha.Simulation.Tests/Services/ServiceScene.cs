@@ -7,7 +7,7 @@ using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 
-namespace Ha.Simulation.Services;
+namespace Ha.Simulation.Tests.Services;
 
 /// <summary>A cluster with checks and readiness that runs one <see cref="SimulatedService"/>. While time passes, it
 /// compares the status with what a client finds (R3), and watches where the service moves (S60).</summary>

@@ -2,7 +2,7 @@ using System.Net;
 using Ha.InformationBase.Model;
 using Ha.Resources.Network;
 
-namespace Ha.Simulation.Fakes;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>One host's view of a network that has a gateway and no clients.</summary>
 internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost host) : IHostNetwork

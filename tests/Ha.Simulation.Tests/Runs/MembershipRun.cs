@@ -7,7 +7,7 @@ using Ha.Simulation.Engine;
 using Ha.Simulation.Fakes;
 using Ha.Simulation.Invariants;
 
-namespace Ha.Simulation;
+namespace Ha.Simulation.Tests.Runs;
 
 /// <summary>A simulation run in which an administrator adds, removes and replaces nodes on the embedded engine, while
 /// hosts fail. Besides the safety invariants, it checks that a membership change stops no resource, that a host that

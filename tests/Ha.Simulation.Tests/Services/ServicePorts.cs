@@ -8,9 +8,9 @@ using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Vip.Bgp;
 using Ha.Resources.Checks;
 using Ha.Resources.Readiness;
-using static Ha.Simulation.Services.SimulatedService;
+using static Ha.Simulation.Tests.Services.SimulatedService;
 
-namespace Ha.Simulation.Services;
+namespace Ha.Simulation.Tests.Services;
 
 /// <summary>One daemon's view of a <see cref="SimulatedService"/>. The rules of the routed address and of the balancer
 /// are the real ones, and only their input is simulated.</summary>
