@@ -1,4 +1,7 @@
 using System.Globalization;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;

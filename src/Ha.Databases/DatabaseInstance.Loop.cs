@@ -1,4 +1,7 @@
 using System.Globalization;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.Resources.Agents;
 
 namespace Ha.Databases;

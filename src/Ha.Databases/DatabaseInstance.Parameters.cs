@@ -1,3 +1,5 @@
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;

@@ -1,3 +1,6 @@
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+
 namespace Ha.Databases;
 
 /// <summary>The steps in maintenance mode, which change only the cluster state; see <see cref="PauseRules"/>.</summary>

@@ -1,3 +1,6 @@
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.Resources.Agents;
 using static Ha.InformationBase.Model.OcfExit;
 

@@ -1,3 +1,7 @@
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;

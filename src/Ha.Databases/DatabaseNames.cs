@@ -1,3 +1,6 @@
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

@@ -1,3 +1,4 @@
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents;

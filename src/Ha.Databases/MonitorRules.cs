@@ -1,3 +1,4 @@
+using Ha.Databases.Server;
 using static Ha.InformationBase.Model.OcfExit;
 
 namespace Ha.Databases;

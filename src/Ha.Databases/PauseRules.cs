@@ -1,3 +1,5 @@
+using Ha.Databases.Server;
+
 namespace Ha.Databases;
 
 /// <summary>Limits the decisions of <see cref="DatabaseMachine"/> in maintenance mode, in which the cluster changes

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Ha.Databases.Server;
 
 namespace Ha.Databases;
 

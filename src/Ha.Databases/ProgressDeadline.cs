@@ -1,3 +1,5 @@
+using Ha.Databases.Server;
+
 namespace Ha.Databases;
 
 /// <summary>Limits how long work may go without progress, instead of how long it may take. Each advance also restarts

@@ -1,4 +1,7 @@
 using System.Numerics;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

@@ -1,3 +1,4 @@
+using Ha.Databases.Promotion;
 using Ha.InformationBase.Model;
 
 namespace Ha.Databases;

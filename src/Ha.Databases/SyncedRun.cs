@@ -1,3 +1,6 @@
+using Ha.Databases.Data;
+using Ha.Databases.Server;
+
 namespace Ha.Databases;
 
 /// <summary>The file <c>ha-synced</c>, which names the run of a replica that syncs each write before it acknowledges

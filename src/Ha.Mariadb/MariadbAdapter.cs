@@ -1,5 +1,12 @@
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
+using Ha.Mariadb.Data;
+using Ha.Mariadb.Replication;
+using Ha.Mariadb.Server;
+using Ha.Mariadb.Settings;
 using MySqlConnector;
 
 namespace Ha.Mariadb;

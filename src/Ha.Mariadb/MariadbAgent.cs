@@ -1,6 +1,11 @@
 using Ha.Databases;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Mariadb.Replication;
+using Ha.Mariadb.Server;
+using Ha.Mariadb.Settings;
 using Ha.Mariadb.Workload;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;

@@ -1,6 +1,13 @@
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
+using Ha.Postgres.Data;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Server;
+using Ha.Postgres.Settings;
 using Ha.Resources.Agents;
 using Npgsql;
 

@@ -1,6 +1,11 @@
 using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Postgres.Server;
+using Ha.Postgres.Settings;
 using Ha.Postgres.Workload;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Data;
 using Microsoft.Win32.SafeHandles;
 
 namespace Ha.Redis;

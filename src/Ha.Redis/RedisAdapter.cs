@@ -1,5 +1,9 @@
 using System.Net.Sockets;
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 

@@ -1,4 +1,6 @@
 using Ha.Databases;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Redis.Workload;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Server;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux;
 

@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Settings;
 
 namespace Ha.Redis;
 

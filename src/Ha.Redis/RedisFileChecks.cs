@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Settings;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
-using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Server;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Data;
 
 namespace Ha.Redis;
 

@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.Resources.Agents;
 
 namespace Ha.Redis;

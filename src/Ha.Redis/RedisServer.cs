@@ -5,6 +5,8 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Server;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Linux.Processes;

@@ -1,4 +1,5 @@
-using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
 using Ha.InformationBase.Model;
 
 namespace Ha.Redis;

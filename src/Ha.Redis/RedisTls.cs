@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Ha.Databases;
+using Ha.Databases.Server;
 using Ha.Resources.Tls;
 
 namespace Ha.Redis;

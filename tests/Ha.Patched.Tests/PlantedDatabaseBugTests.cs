@@ -1,4 +1,3 @@
-using Ha.Databases;
 using Ha.Tests.Database;
 
 namespace Ha.Patched.Tests;

@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.Health;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;

@@ -1,5 +1,6 @@
 using Ha.Api.Views;
 using Ha.Databases;
+using Ha.Databases.Settings;
 using Ha.Health;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;

@@ -1,5 +1,7 @@
 using System.Globalization;
 using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 

@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.Databases.Settings;
 using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;

@@ -2,6 +2,7 @@ using System.IO.Enumeration;
 using Ha.Actors.Membership;
 using Ha.Actors.Reports;
 using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.Health.Sources;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;

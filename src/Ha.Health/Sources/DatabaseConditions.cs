@@ -1,5 +1,7 @@
 using Ha.Actors.Membership;
 using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Settings;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using Ha.InformationBase.Model;
+using Ha.Mariadb.Replication;
 using Ha.Resources.Workload;
 using MySqlConnector;
 

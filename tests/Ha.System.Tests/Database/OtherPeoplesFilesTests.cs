@@ -1,5 +1,5 @@
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Server;
 
 namespace Ha.Tests.Database;
 

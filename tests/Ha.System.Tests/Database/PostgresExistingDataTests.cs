@@ -1,6 +1,8 @@
 using Ha.Databases;
+using Ha.Databases.Data;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Settings;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Server;
+using Ha.Postgres.Settings;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Tests.Database;

@@ -1,7 +1,8 @@
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Data;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Settings;
 using Ha.Postgres.Workload;
 using Ha.Resources.Workload;
 

@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Data;
 using Npgsql;
 
 namespace Ha.Tests.Database;

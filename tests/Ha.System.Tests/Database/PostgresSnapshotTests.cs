@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Data;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Ha.Databases;
+using Ha.Databases.Data;
 
 namespace Ha.Tests.Database;
 

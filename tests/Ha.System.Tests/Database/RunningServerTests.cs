@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Server;
 
 namespace Ha.Tests.Database;
 

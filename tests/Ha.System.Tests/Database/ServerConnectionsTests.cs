@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ha.Databases;
+using Ha.Databases.Server;
 
 namespace Ha.Tests.Database;
 

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
+using Ha.Postgres.Server;
 using Ha.Resources.Agents;
 using Npgsql;
 

@@ -1,7 +1,9 @@
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Data;
+using Ha.Postgres.Server;
+using Ha.Postgres.Settings;
 
 namespace Ha.Tests.Database;
 

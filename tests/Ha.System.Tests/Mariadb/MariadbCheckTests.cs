@@ -1,5 +1,5 @@
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Server;
 
 namespace Ha.Tests.Mariadb;
 

@@ -1,6 +1,6 @@
-using Ha.Databases;
+using Ha.Databases.Data;
 using Ha.InformationBase.Records;
-using Ha.Mariadb;
+using Ha.Mariadb.Replication;
 
 namespace Ha.Tests.Mariadb;
 

@@ -1,8 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.Mariadb;
+using Ha.Mariadb.Server;
+using Ha.Mariadb.Settings;
 using Ha.Resources.Agents;
 using Ha.Tests.Database;
 using MySqlConnector;

@@ -1,5 +1,5 @@
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Server;
 
 namespace Ha.Tests.Mariadb;
 
@@ -63,7 +63,7 @@ public sealed class MariadbIncidentTests
         await farm.Until(
             "the warning", () => Task.FromResult(farm.Log.Contains("run 'ha db adopt db n1'", StringComparison.Ordinal)));
         await farm.Until("a record that no replica can take over with", () => Task.FromResult(
-            Ha.Databases.SyncRecord.TryParse(farm.Cluster.Option("mariadb-record-db"), out var record)
+            Ha.Databases.Promotion.SyncRecord.TryParse(farm.Cluster.Option("mariadb-record-db"), out var record)
             && record!.Needed == 0));
     }
 

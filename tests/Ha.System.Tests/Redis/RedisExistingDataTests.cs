@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Ha.Databases;
+using Ha.Databases.Data;
 using Ha.InformationBase.Model;
 using Ha.Redis;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.Redis;
 using Ha.Resources.Agents;

@@ -1,5 +1,5 @@
-using Ha.Databases;
-using Ha.Postgres;
+using Ha.Databases.Data;
+using Ha.Postgres.Data;
 
 namespace Ha.Tests.Database;
 

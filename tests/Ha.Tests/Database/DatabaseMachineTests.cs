@@ -1,6 +1,11 @@
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Data;
+using Ha.Mariadb.Server;
+using Ha.Mariadb.Settings;
 
 namespace Ha.Tests.Database;
 

@@ -1,7 +1,10 @@
 using System.Buffers.Binary;
 using Ha.Databases;
-using Ha.Mariadb;
-using Ha.Postgres;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+using Ha.Mariadb.Replication;
+using Ha.Postgres.Replication;
 using Ha.Redis;
 
 namespace Ha.Tests.Database;

@@ -1,8 +1,13 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Data;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Settings;
 
 namespace Ha.Tests.Database;
 

@@ -1,6 +1,10 @@
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Records;
-using Ha.Postgres;
+using Ha.Postgres.Replication;
 
 namespace Ha.Tests.Database;
 

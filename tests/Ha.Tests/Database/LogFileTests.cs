@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Server;
 
 namespace Ha.Tests.Database;
 

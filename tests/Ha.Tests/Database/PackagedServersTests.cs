@@ -1,6 +1,7 @@
 using Ha.Cli.Commands.Recipes;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Server;
+using Ha.Postgres.Settings;
 using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Tests.Database;

@@ -1,7 +1,9 @@
 using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Settings;
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
-using Ha.Postgres;
+using Ha.Mariadb.Settings;
+using Ha.Postgres.Settings;
 using Ha.Redis;
 using Ha.Resources.Agents.Metadata;
 

@@ -1,7 +1,11 @@
-using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
+using Ha.Databases.Settings;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Postgres;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Settings;
 using Ha.Resources.Agents.BuiltIn;
 
 namespace Ha.Tests.Database;

@@ -1,6 +1,9 @@
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
-using Ha.Postgres;
+using Ha.Postgres.Replication;
 
 namespace Ha.Tests.Database;
 

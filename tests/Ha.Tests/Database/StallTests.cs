@@ -1,5 +1,7 @@
-using Ha.Databases;
-using Ha.Postgres;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Postgres.Replication;
+using Ha.Postgres.Server;
 
 namespace Ha.Tests.Database;
 

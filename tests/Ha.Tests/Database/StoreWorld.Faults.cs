@@ -1,4 +1,6 @@
 using Ha.Databases;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Database;

@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.Databases.Promotion;
 
 namespace Ha.Tests.Database;
 

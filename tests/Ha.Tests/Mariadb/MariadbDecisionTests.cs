@@ -1,6 +1,9 @@
-using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Data;
+using Ha.Mariadb.Replication;
+using Ha.Mariadb.Server;
+using Ha.Mariadb.Settings;
 
 namespace Ha.Tests.Mariadb;
 

@@ -1,6 +1,9 @@
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Replication;
 
 namespace Ha.Tests.Mariadb;
 

@@ -1,7 +1,12 @@
 using System.Text.RegularExpressions;
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Replication;
+using Ha.Mariadb.Server;
+using Ha.Mariadb.Settings;
 
 namespace Ha.Tests.Mariadb;
 

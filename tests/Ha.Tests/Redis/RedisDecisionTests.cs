@@ -1,6 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
+using Ha.Databases.Server;
 using Ha.InformationBase.Model;
 using Ha.Redis;
 

@@ -2,13 +2,14 @@ using Ha.Api.Views;
 using Ha.Cli.Commands.Backups;
 using Ha.Daemon.Api;
 using Ha.Daemon.Hosts;
-using Ha.Databases;
+using Ha.Databases.Data;
+using Ha.Databases.Promotion;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
-using Ha.Mariadb;
+using Ha.Mariadb.Replication;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 

@@ -1,6 +1,6 @@
 using Ha.Cli.Commands.Recipes;
 using Ha.InformationBase.Model;
-using Ha.Mariadb;
+using Ha.Mariadb.Server;
 using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Tests.Resources;

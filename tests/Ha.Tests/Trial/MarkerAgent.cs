@@ -1,4 +1,4 @@
-using Ha.Databases;
+using Ha.Databases.Settings;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 

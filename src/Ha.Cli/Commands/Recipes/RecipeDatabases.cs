@@ -1,5 +1,5 @@
-using Ha.Mariadb;
-using Ha.Postgres;
+using Ha.Mariadb.Server;
+using Ha.Postgres.Server;
 using Ha.Redis;
 using Ha.Resources.Linux;
 
