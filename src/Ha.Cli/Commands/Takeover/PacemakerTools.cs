@@ -90,6 +90,4 @@ internal sealed class PacemakerTools(HostPrograms host)
         return CibXmlReader.Read(text, "CIB", diagnostics) is { } cib && !diagnostics.HasErrors ? cib
             : throw new IOException($"Cannot read Pacemaker's CIB. {string.Join(' ', diagnostics.Items)}");
     }
-
-    public static string PathOf(string tool) => File.Exists($"{Originals}/{tool}") ? $"{Originals}/{tool}" : $"/usr/sbin/{tool}";
 }
