@@ -1,12 +1,11 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
-using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Invariants;
 
 /// <summary>The base class of the invariant checkers. A checker observes the events of a simulated cluster and reports
-/// violations by their number in <see cref="InvariantTable"/>.</summary>
+/// violations by their number in <c>InvariantTable</c>.</summary>
 public abstract class Checker(SimulatedCluster cluster)
 {
     /// <summary>The observed cluster.</summary>
