@@ -2,6 +2,7 @@ using Ha.Actors.Replication;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Policy;
+using Ha.Simulation.Tests.Runs;
 
 namespace Ha.Simulation.Tests;
 
@@ -27,7 +28,7 @@ internal sealed class Scene : IDisposable
         {
             RecordsHosts = recordsHosts,
             Network = asksThirdParties?.Invoke(host.Name) is true
-                ? new Fakes.SimulatedHostNetwork(Cluster.Scheduler, host) : null,
+                ? new SimulatedHostNetwork(Cluster.Scheduler, host) : null,
         };
         Cluster.Store = hasStore ? new Fakes.SimulatedObjectStore(Cluster) : null;
         if (hasPager)

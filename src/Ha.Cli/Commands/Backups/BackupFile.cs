@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text;
+using Ha.Daemon.Hosts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 
@@ -28,7 +29,7 @@ internal static class BackupFile
 
     // The web UI's sign-in tokens and TLS certificate, and the cluster-wide secrets. The rest of the state
     // directory is not backed up.
-    private static readonly string[] s_stateFiles = ["page-tokens.json", "page.pem", Hosts.SharedSecretFile.FileName];
+    private static readonly string[] s_stateFiles = ["page-tokens.json", "page.pem", SharedSecretFile.FileName];
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 

@@ -346,7 +346,7 @@ internal static class ClusterCommands
         var (directory, error) = StoredLog.SaveCopy(settings, "before-join", isMoved: true);
         if (error.Length == 0)
         {
-            Hosts.ClusterState.ForgetResources(settings);
+            ClusterState.ForgetResources(settings);
         }
 
         call.Note(error.Length > 0

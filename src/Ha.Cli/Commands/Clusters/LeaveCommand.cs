@@ -5,6 +5,7 @@ using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Cli.Commands.Procedures;
 using Ha.Cli.Commands.Service;
+using Ha.Daemon.Hosting;
 using Ha.Daemon.Hosts;
 using Ha.Daemon.Settings;
 using Ha.Engine;
@@ -90,7 +91,7 @@ internal static class LeaveCommand
         var request = new HostRequest(HostRequestKind.RemoveNode)
         {
             Name = settings.Name,
-            Value = Hosting.ThisHost.Identity()?.Text,
+            Value = ThisHost.Identity()?.Text,
         };
         HostAnswer[] answers = [];
         bool IsRemoved() => answers.Any(answer => answer.State is HostAnswer.Ok or HostAnswer.NotMember);

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Ha.Api;
 using Ha.Api.Replies;
+using Ha.Daemon.Hosts;
 
 namespace Ha.Cli.Commands.Clusters;
 
-/// <summary>The <c>ha cluster rotate-key</c> command. <see cref="Hosts.KeyRotation"/> does the work.</summary>
+/// <summary>The <c>ha cluster rotate-key</c> command. <see cref="KeyRotation"/> does the work.</summary>
 internal static class RotateKeyCommand
 {
     public static Command Create() => MemberSession.Run(

@@ -9,6 +9,7 @@ using Ha.Cli.Commands.Clusters;
 using Ha.Cli.Commands.Service;
 using Ha.Cli.Text;
 using Ha.Daemon.HostChecks;
+using Ha.Daemon.Hosting;
 using Ha.Daemon.Settings;
 using Ha.Daemon.WitnessStore;
 using Ha.InformationBase.ConfigFile;
@@ -121,7 +122,7 @@ internal static class FileCommands
         }
 
         var (settings, diagnostics) = NodeFile.Read(Path.GetFileName(path), bytes, new NodeSettings());
-        if (settings is { IsEmbedded: true } && Hosting.EngineFiles.Of(settings).ReadNodes(out _)?.Nodes
+        if (settings is { IsEmbedded: true } && EngineFiles.Of(settings).ReadNodes(out _)?.Nodes
             .FirstOrDefault(node => node.Name == settings.Name) is { } own
             && Engine.LocalAddresses.Missing(own) is { Length: > 0 } missing)
         {
@@ -131,13 +132,13 @@ internal static class FileCommands
 
         if (settings is not null)
         {
-            var ofListeners = HostChecks.ListenerInspection.Of(settings, path, Engine.LocalAddresses.All());
+            var ofListeners = ListenerInspection.Of(settings, path, Engine.LocalAddresses.All());
             diagnostics = [.. diagnostics, .. ofListeners];
         }
 
-        var ofWatchdog = Hosting.HostWatchdog.CheckDevice(settings, path, WatchdogDrivers.OfHost);
+        var ofWatchdog = HostWatchdog.CheckDevice(settings, path, WatchdogDrivers.OfHost);
         diagnostics = [.. diagnostics, .. ofWatchdog, .. settings?.CheckEnvironment() ?? []];
-        if (!call.Json && Hosting.HostWatchdog.Describe(settings, WatchdogDrivers.OfHost) is [_, ..] watchdog)
+        if (!call.Json && HostWatchdog.Describe(settings, WatchdogDrivers.OfHost) is [_, ..] watchdog)
         {
             call.Note(watchdog);
         }
