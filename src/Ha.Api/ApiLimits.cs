@@ -64,6 +64,9 @@ internal static class ApiLimits
     /// <summary>Maximum duration of a long poll, after which the client repeats the request.</summary>
     public static readonly TimeSpan MaxLongPoll = TimeSpan.FromSeconds(25);
 
+    /// <summary>How long the hosts may take to inspect a new configuration.</summary>
+    public static readonly TimeSpan InspectionDeadline = TimeSpan.FromSeconds(8);
+
     /// <summary>How long a change may take to be committed.</summary>
     public static readonly TimeSpan ChangeDeadline = TimeSpan.FromSeconds(20);
 }

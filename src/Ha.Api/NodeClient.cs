@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Ha.Api.Gate;
 using Ha.Api.Replies;
 using Ha.InformationBase.Model;
 
@@ -59,6 +60,17 @@ internal sealed class NodeClient : IDisposable
         content.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
         return Send(new HttpRequestMessage(HttpMethod.Post, path) { Content = content }, type, cancel);
     }
+
+    /// <summary>Submits a change to the daemon's gate.</summary>
+    /// <param name="consents">Null for a step of the product itself, whose side effects are intended.</param>
+    public Task<ApiResult<ChangeReply>> Submit(CibChange change, CancellationToken cancel, Consents? consents = null) =>
+        Post(
+            $"v1/change?{(consents ?? Consents.SideEffects).Query(isDryRun: false)}", CibCodec.Encode(change),
+            ReplyJson.Default.ChangeReply, cancel);
+
+    /// <summary>Returns the plan of a change and the gate's findings, and changes nothing.</summary>
+    public Task<ApiResult<PlanReply>> Preview(CibChange change, Consents consents, CancellationToken cancel) => Post(
+        $"v1/change?{consents.Query(isDryRun: true)}", CibCodec.Encode(change), ReplyJson.Default.PlanReply, cancel);
 
     /// <summary>Forwards a request from the web UI to the daemon.</summary>
     /// <returns>The streamed response, or an error.</returns>
@@ -117,7 +129,7 @@ internal sealed class NodeClient : IDisposable
                 Code = ExitCode.NotPermitted,
                 Text = $"Permission denied for {_socket}. Run the command as root or as a member of the group haclient.",
             }
-            : request.Method == HttpMethod.Post && e.HttpRequestError != HttpRequestError.ConnectionError
+            : MayChange(request) && e.HttpRequestError != HttpRequestError.ConnectionError
             ? new ErrorReply
             {
                 Code = ExitCode.TimedOut,
@@ -151,7 +163,7 @@ internal sealed class NodeClient : IDisposable
 
     private static ErrorReply ErrorOf(HttpRequestMessage request, HttpStatusCode status, byte[] body)
     {
-        if (request.Method == HttpMethod.Post && status == HttpStatusCode.InternalServerError)
+        if (MayChange(request) && status == HttpStatusCode.InternalServerError)
         {
             return new ErrorReply { Code = ExitCode.TimedOut, Text = $"The ha daemon had an internal error. {OutcomeUnknown}" };
         }
@@ -165,6 +177,9 @@ internal sealed class NodeClient : IDisposable
             return GenericError(status);
         }
     }
+
+    private static bool MayChange(HttpRequestMessage request) => request.Method == HttpMethod.Post
+        && !request.RequestUri!.OriginalString.Contains("dryRun=true", StringComparison.Ordinal);
 
     private static ErrorReply GenericError(HttpStatusCode status) =>
         new() { Code = ExitCode.Failed, Text = $"The ha daemon replied with HTTP status {(int)status}. The request failed; run 'journalctl -u ha' to look for the cause." };

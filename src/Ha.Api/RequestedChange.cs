@@ -1,3 +1,4 @@
+using Ha.Api.Gate;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api;
@@ -6,8 +7,5 @@ namespace Ha.Api;
 /// <param name="Check">Returns an error if the command names a resource or node that is not in the CIB; otherwise
 /// null.</param>
 /// <param name="Make">Builds the change, given the current time in Unix seconds.</param>
-/// <param name="Allowed">The resources that may stop or move; null allows all.</param>
-/// <param name="IsDryRun">True if --dry-run was given.</param>
-/// <param name="IsConfirmed">True if --yes was given.</param>
 internal sealed record RequestedChange(
-    Func<Cib, string?> Check, Func<long, CibChange> Make, HashSet<string>? Allowed, bool IsDryRun, bool IsConfirmed);
+    Func<Cib, string?> Check, Func<long, CibChange> Make, Consents Consents, bool IsDryRun);

@@ -62,6 +62,13 @@ internal static class Arguments
     /// <summary>Creates --yes, which skips confirmation.</summary>
     public static Option<bool> Yes() => new("--yes", "-y") { Description = "Do not ask for confirmation" };
 
+    /// <summary>Creates the option that accepts a finding of the gate.</summary>
+    public static Option<string[]> Accept() => new("--accept")
+    {
+        Description = "Accept the risk of an outage or of lost data that has this code, such as HA2195 (repeatable)",
+        HelpName = "CODE",
+    };
+
     /// <summary>Creates an argument that is a node or resource name, with shell completion.</summary>
     public static Argument<string> Name(string name, string description)
     {

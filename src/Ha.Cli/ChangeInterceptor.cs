@@ -26,6 +26,5 @@ internal sealed class ChangeInterceptor() : InProcessInvocation(mayColor: false)
         ParseResult parsed, ChangeFlags flags, IReadOnlyList<string>? named, Func<Cib, string?> check,
         Func<string, long, CibChange> make) => Captured = new RequestedChange(
             check, now => make(parsed.GetValue(flags.Reason) ?? "", now),
-            named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
-            parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
+            flags.ConsentsOf(parsed, named), parsed.GetValue(flags.DryRun));
 }

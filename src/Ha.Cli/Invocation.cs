@@ -11,7 +11,8 @@ namespace Ha.Cli;
 internal sealed record Invocation
 {
     private static readonly TimeSpan s_answerTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_changeTimeout = ApiLimits.ChangeDeadline + TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_changeTimeout =
+        ApiLimits.InspectionDeadline + ApiLimits.ChangeDeadline + TimeSpan.FromSeconds(5);
 
     /// <summary>The command tree that parsed this call.</summary>
     public required CommandRoot Root { get; init; }

@@ -39,7 +39,7 @@ internal static class Conditions
         StoreConditions.Of, FencingConditions.Readiness, ResourceConditions.Of, DatabaseConditions.Of,
         BalancerConditions.Of, CheckConditions.Of,
         ServiceConditions.Of, ThirdPartyConditions.Of, AlertConditions.Of, RecordConditions.Of, ProcedureConditions.Of,
-        ClockConditions.Of, UnfencedPairConditions.Of,
+        ClockConditions.Of, UnfencedPairConditions.Of, SafetyConditions.Of,
     ];
 
     /// <summary>Returns the current conditions, each with its original cause.</summary>

@@ -37,6 +37,22 @@ public sealed class ActionFormTests(Browser browser)
     }
 
     [Fact, Requires(Need.Chromium)]
+    public async Task A_command_is_refused_if_its_effects_are_no_longer_those_of_the_preview()
+    {
+        var cluster = await PaperCluster.Start(Shop.Configuration);
+        await using var open = await OpenPage.Of(cluster, await browser.Open());
+        var (page, result) = (open.Page, open.Page.Locator("section > .tried"));
+        await page.EvaluateAsync("location.hash = 'change/ha node drain gamma'");
+        await Expect(result).ToContainTextAsync("Nothing would be started, stopped or moved.");
+
+        cluster.Commit(new CibChange.RequestMove("www", "gamma", "", cluster.Now.ToUnixTimeSeconds()), "bo");
+        cluster.Settle();
+        await page.Button("Run this command").ClickAsync();
+        await Expect(result).ToContainTextAsync("The cluster has changed since the preview");
+        Assert.Null(cluster.View.Cib.Configuration.Nodes[2].Attributes.EffectiveValue("standby"));
+    }
+
+    [Fact, Requires(Need.Chromium)]
     public async Task A_late_preview_is_dropped_and_a_change_without_an_answer_says_so()
     {
         var cluster = await PaperCluster.Start(Shop.Configuration);
@@ -51,8 +67,8 @@ public sealed class ActionFormTests(Browser browser)
         await page.RunAndWaitForRequestFinishedAsync(
             () => late.ContinueAsync(), new() { Predicate = request => request == late.Request });
 
-        await page.RouteAsync("**/v1/act", _ => Task.CompletedTask);
-        var sent = await page.RunAndWaitForRequestAsync(() => page.Button("Run this command").ClickAsync(), "**/v1/act");
+        await page.RouteAsync("**/v1/act?plan=*", _ => Task.CompletedTask);
+        var sent = await page.RunAndWaitForRequestAsync(() => page.Button("Run this command").ClickAsync(), "**/v1/act?plan=*");
         Assert.Equal("""["stop","app"]""", sent.PostData);
         await cluster.Leave();
         await Expect(page.GetByText("may or may not have taken effect")).ToBeVisibleAsync();

@@ -82,7 +82,7 @@ public sealed class EditorTests(Browser browser)
         await page.OpenEditor();
         await page.Edit("8080", "8081");
         await page.PreviewFile();
-        await page.RouteAsync("**/v1/configuration?expectRevision=1", async route =>
+        await page.RouteAsync("**/v1/configuration?expectRevision=1&plan=*", async route =>
         {
             await route.FetchAsync();
             await route.AbortAsync("connectionreset");

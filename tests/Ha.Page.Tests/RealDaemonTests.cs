@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -42,6 +43,36 @@ public sealed class RealDaemonTests(Browser browser)
 
         await page.SignIn(token);
         await Expect(page.Locator("#verdict")).ToHaveTextAsync("DOWN");
+    }
+
+    [Fact, Requires(Need.Chromium)]
+    public async Task The_editor_shows_a_misspelled_agent_and_needs_consent_to_break_or_delete_a_service()
+    {
+        await using var daemon = await RealDaemon.Start(Configuration);
+        var page = await browser.Open();
+        await using var window = page.Context;
+        await page.GotoAsync(daemon.Address);
+        await page.SignIn(await daemon.Token("ana", "admin"));
+        await page.OpenEditor();
+        var (preview, apply) = (page.Locator(".file .tried"), page.Button("Apply"));
+
+        await page.Editor().FillAsync(Configuration + "\nresources.x.agent = \"ha:vipp\"");
+        await page.PreviewFile();
+        await Expect(preview).ToContainTextAsync(new Regex("cluster.conf:7:.*ha:vipp"));
+
+        await page.Editor().FillAsync(Configuration.Replace("ocf:lab:app", "ocf:lab:ap", StringComparison.Ordinal));
+        await page.PreviewFile();
+        await Expect(preview).ToContainTextAsync("app runs on page, and could not continue there");
+        await Expect(apply).ToBeDisabledAsync();
+
+        await page.Editor().FillAsync(Configuration.Replace("resources.app", "resources.shop", StringComparison.Ordinal));
+        await page.PreviewFile();
+        await Expect(apply).ToBeDisabledAsync();
+        await Browser.Picture(page, "1280-consent");
+        await Browser.AssertOpenToAll(page);
+        await page.GetByLabel("Stop and delete app").CheckAsync();
+        await apply.ClickAsync();
+        await Expect(preview).ToContainTextAsync("The change was accepted.");
     }
 
     [Fact, Requires(Need.Chromium)]

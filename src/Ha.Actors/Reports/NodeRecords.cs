@@ -22,6 +22,9 @@ public static class NodeRecords
     /// <summary>The addresses of node.conf on which the daemon cannot listen, and why.</summary>
     public const string Listeners = "#listeners-failed";
 
+    /// <summary>The first setting of this host that endangers the cluster's storage.</summary>
+    public const string UnsafeStorage = "#storage-unsafe";
+
     /// <summary>An event that the node has observed without quorum.</summary>
     public const string LocalEvent = "#local-event";
 
@@ -39,7 +42,7 @@ public static class NodeRecords
         .. OfEveryNode("'ha node patch'", WitnessRules.PatchRequestAttribute),
         .. OfEveryNode("fencing", SbdReport.Attribute),
         .. RecordKind.Attributes("fencing", WatchdogProof.DriverAttribute),
-        .. RecordKind.Attributes("the daemon", Takeover, ClusterTimeZone.Attribute),
+        .. RecordKind.Attributes("the daemon", Takeover, ClusterTimeZone.Attribute, UnsafeStorage),
         .. RecordKind.Attributes("the daemon", ThirdPartyReport.Attribute, HolderFinding.Attribute),
         .. RecordKind.Attributes("the daemon", DoubleRun.Attribute, PacketLossReport.Attribute),
         .. RecordKind.Attributes("the daemon", HolderFinding.ClaimsAttribute, StoreReport.Attribute),

@@ -1,4 +1,5 @@
 using System.Text;
+using Ha.Api.Gate;
 using Ha.Api.Replies;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
@@ -193,8 +194,14 @@ internal static class AgentTools
     private static async Task<(CibChange Change, ApiResult<ChangeReply> Reply)> Send(
         NodeClient client, ToolOutcome.Change step)
     {
-        Task<ApiResult<ChangeReply>> Post(CibChange change) =>
-            client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, default);
+        if (step.LateRevision is { } revision && await client.Preview(revision, step.Consents, default) is var preview
+            && (preview.Error ?? ChangeGate.Refusal(preview.Value!.Findings ?? [])) is { } refusal
+            && refusal.Code != ExitCode.RevisionMoved)
+        {
+            return (revision, new(null, refusal));
+        }
+
+        Task<ApiResult<ChangeReply>> Post(CibChange change) => client.Submit(change, default, step.Consents);
         foreach (var change in step.Before)
         {
             if (await Post(change) is { Value: not { Outcome: "ok" } } failure)
@@ -208,11 +215,15 @@ internal static class AgentTools
 
     private static ToolOutcome OutcomeOf(ChangeReply? reply, ErrorReply? refusal) => reply switch
     {
-        null => new ToolOutcome.Fail(refusal!.Code, refusal.Text),
+        null => ToolOutcome.Fail.Of(refusal!),
         { Outcome: "ok" } => new ToolOutcome.Print(""),
-        { Outcome: "fail" } => new ToolOutcome.Fail(ExitCode.Failed, reply.Text),
+        { Outcome: "fail" } => new ToolOutcome.Fail(ExitCodeOf(reply.Code), reply.Text),
         _ => new ToolOutcome.Fail(ExitCode.TimedOut, reply.Text),
     };
+
+    /// <summary>Returns a tool's exit status for a change that the cluster cannot carry out.</summary>
+    public static int ExitCodeOf(int? code) =>
+        code is ExitCode.Refused or ExitCode.BadConfiguration ? code.Value : ExitCode.Failed;
 
     /// <summary>True if another configuration change was committed first, so that this change must be recomputed and
     /// retried.</summary>

@@ -58,6 +58,8 @@ internal static class CibAdmin
                 ExitCode.RevisionMoved,
                 "Call failed: Update was older than existing configuration. It would change state, such as a promotion score or standby. "
                 + "Query the CIB again and repeat the edit. To change state on purpose, send a patch, as 'pcs cluster cib-push' does with diff-against.")
+            : outcome is ToolOutcome.Change edit && options.LastOf(s_verbs) is "delete" or "delete-all" or "patch"
+            ? edit with { Consents = edit.Consents with { NamesRemovals = true } }
             : outcome;
     }
 

@@ -136,8 +136,9 @@ internal static class CibUpdate
             EditedConfiguration.WithoutState(cib.Configuration), EditedConfiguration.WithoutState(next)).IsEmpty;
         var revision = new CibChange.SetConfiguration(
             next, isFileCurrent ? cib.SourceText : "", cib.Revision, EditedConfiguration.Source);
-        if ((ProtectedResources.Refusal(cib.Configuration, revision, []) ?? overrides.Prepend(revision)
-            .Select(one => MaskedValues.Refusal(cib.Configuration, one)).FirstOrDefault(why => why is not null))
+
+        // The gate would see an override only after the revision is committed.
+        if (overrides.Select(one => MaskedValues.Refusal(cib.Configuration, one)).OfType<string>().FirstOrDefault()
             is { } refusal)
         {
             return new ToolOutcome.Fail(ExitCode.Refused, refusal);

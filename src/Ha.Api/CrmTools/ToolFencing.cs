@@ -18,8 +18,7 @@ internal static class ToolFencing
     {
         if (step.Wanted is { } wanted)
         {
-            var sent = await client.Post(
-                "v1/change", CibCodec.Encode(wanted), ReplyJson.Default.ChangeReply, default);
+            var sent = await client.Submit(wanted, default);
             if (sent.Value is not { Outcome: "ok" })
             {
                 return new ToolOutcome.Fail(sent.Error?.Code ?? ExitCode.Failed, sent.Error?.Text ?? sent.Value!.Text);

@@ -1,3 +1,5 @@
+using Ha.Api.Gate;
+using Ha.Api.Replies;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
@@ -33,6 +35,13 @@ internal abstract record ToolOutcome
         /// <summary>The changes to commit first.</summary>
         public ValueList<CibChange> Before { get; init; }
 
+        /// <summary>What the tool's options have agreed to.</summary>
+        public Consents Consents { get; init; } = Consents.SideEffects;
+
+        /// <summary>A new configuration that follows other changes. The gate must accept it before the first of them is
+        /// committed.</summary>
+        public CibChange? LateRevision => All.Skip(1).FirstOrDefault(one => one is CibChange.SetConfiguration);
+
         public IEnumerable<CibChange> All => Before.Append(Wanted);
     }
 
@@ -56,7 +65,17 @@ internal abstract record ToolOutcome
     public sealed record Dampen(string Node, string Name, string? Value, long Seconds) : ToolOutcome;
 
     /// <summary>Prints an error and exits with the given Pacemaker exit status.</summary>
-    public sealed record Fail(int ExitCode, string Text) : ToolOutcome;
+    public sealed record Fail(int ExitCode, string Text) : ToolOutcome
+    {
+        /// <summary>Returns a refusal of the gate. These tools have none of the options that it names.</summary>
+        public static Fail Of(ErrorReply refusal) =>
+            refusal.Findings?.Where(one => one.Refuses).ToList() is not [var first, ..] open
+            || first.Consent == FindingReply.Never
+                ? new(refusal.Code, refusal.Text)
+                : new(refusal.Code, $"{string.Join(' ', open.Select(one => one.Text))} Nothing was changed. " + (first.Code == RemovalRule.Code
+                    ? "To delete a resource, name it: use 'cibadmin --delete', 'pcs resource delete', or 'pcs cluster cib-push' with diff-against."
+                    : $"If that is intended, make the change with 'ha apply'. {first.Fix}"));
+    }
 }
 
 /// <summary>The inputs of an emulated Pacemaker tool, other than its options.</summary>

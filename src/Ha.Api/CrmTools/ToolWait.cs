@@ -13,8 +13,7 @@ internal static class ToolWait
         long index = 0;
         if (step.Wanted is not null)
         {
-            var sent = await client.Post(
-                "v1/change", CibCodec.Encode(step.Wanted), ReplyJson.Default.ChangeReply, default);
+            var sent = await client.Submit(step.Wanted, default);
             if (sent.Value is not { Outcome: "ok" })
             {
                 return new ToolOutcome.Fail(sent.Error?.Code ?? ExitCode.Failed, sent.Error?.Text ?? sent.Value!.Text);

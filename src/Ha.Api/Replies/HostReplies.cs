@@ -51,6 +51,9 @@ internal static class HostRequestKind
     public const string PortStep = "port-step";
     public const string Command = "command";
 
+    /// <summary>Asks what the host finds wrong with a new configuration.</summary>
+    public const string Inspect = "inspect";
+
     /// <summary>Only records in the audit log that the client writes a backup.</summary>
     public const string Backup = "backup";
 }

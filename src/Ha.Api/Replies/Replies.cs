@@ -261,6 +261,9 @@ internal sealed record ChangeReply
 
     public string RequestId { get; init; } = "";
 
+    /// <summary>The exit code for a change that the gate has found invalid.</summary>
+    public int? Code { get; init; }
+
     /// <summary>For a configuration: false if the cluster already had it, so that no revision was created. Omitted for
     /// other changes.</summary>
     public bool? Changed { get; init; }
@@ -317,6 +320,9 @@ internal sealed record ErrorReply
     public required int Code { get; init; }
 
     public required string Text { get; init; }
+
+    /// <summary>The findings that have refused a change.</summary>
+    public IReadOnlyList<FindingReply>? Findings { get; init; }
 }
 
 /// <summary>The diagnostics for a configuration file. Schema ha/check/1.</summary>
@@ -356,6 +362,18 @@ internal sealed record PlanReply
 
     /// <summary>Why the requested state cannot be reached; omitted if it can.</summary>
     public string? Doubt { get; init; }
+
+    /// <summary>What the gate has found, including what would refuse the change.</summary>
+    public IReadOnlyList<FindingReply>? Findings { get; init; }
+
+    /// <summary>The warnings about a file that the request has sent.</summary>
+    public IReadOnlyList<DiagnosticReply>? Diagnostics { get; init; }
+
+    /// <summary>For a configuration: what would be stopped, deleted or fenced, such as "stop web".</summary>
+    public IReadOnlyList<string>? Risks { get; init; }
+
+    /// <summary>Identifies the actions. A request with this value is refused if it would cause others.</summary>
+    public string? Plan { get; init; }
 }
 
 /// <summary>The result of <c>ha version</c>. Schema ha/version/1.</summary>
@@ -428,6 +446,7 @@ internal sealed record CompletionReply
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusReply))]
+[JsonSerializable(typeof(HostReport[]))]
 [JsonSerializable(typeof(ConditionsReply))]
 [JsonSerializable(typeof(ProcedureRequest))]
 [JsonSerializable(typeof(ProcedureAnswer))]

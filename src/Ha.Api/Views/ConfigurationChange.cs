@@ -9,27 +9,23 @@ using Ha.Resources.Agents.BuiltIn;
 namespace Ha.Api.Views;
 
 /// <summary>What a new configuration would change, and how the cluster would react.</summary>
-/// <param name="Plan">The differences and the planned actions.</param>
-/// <param name="Risks">What would be stopped, deleted or fenced, as fragments such as "stop web".</param>
-internal sealed record ConfigurationChange(PlanReply Plan, IReadOnlyList<string> Risks)
+internal static class ConfigurationChange
 {
-    /// <summary>Previews a configuration that the cluster would accept.</summary>
-    public static ConfigurationChange Of(Cib cib, CibChange.SetConfiguration set, long now)
+    /// <summary>Adds the differences and the risks to the preview of a valid configuration.</summary>
+    public static PlanReply PlanOf(Cib cib, CibChange.SetConfiguration set, Preview preview, long now)
     {
-        var preview = PreviewView.Of(cib, set, now);
         var fenced = Fenced(CibChanges.Apply(cib, set).Cib, now).Except(Fenced(cib, now)).ToList();
         var deleted = Ids(cib.Configuration).Except(Ids(set.Configuration));
         (string Verb, IEnumerable<string> Names)[] risks =
             [("stop", preview.Touched.Distinct()), ("delete", deleted), ("fence", fenced)];
-        return new ConfigurationChange(
-            preview.Reply with
-            {
-                Changes = [.. ConfigurationDiff.WithDefaults(cib.Configuration, set.Configuration)],
-                // Deleting the operation history of a removed resource has no effect that a user could notice.
-                Actions = [.. preview.Reply.Actions.Where(one => !one.StartsWith("lrm_delete ", StringComparison.Ordinal))],
-                Revision = IsUnchanged(cib, set) ? cib.Revision : preview.Reply.Revision,
-            },
-            [.. risks.Where(risk => risk.Names.Any()).Select(risk => $"{risk.Verb} {string.Join(", ", risk.Names)}")]);
+        return preview.Reply with
+        {
+            Changes = [.. ConfigurationDiff.WithDefaults(cib.Configuration, set.Configuration)],
+            // Deleting the operation history of a removed resource has no effect that a user could notice.
+            Actions = [.. preview.Reply.Actions.Where(one => !one.StartsWith("lrm_delete ", StringComparison.Ordinal))],
+            Revision = IsUnchanged(cib, set) ? cib.Revision : preview.Reply.Revision,
+            Risks = [.. risks.Where(risk => risk.Names.Any()).Select(risk => $"{risk.Verb} {string.Join(", ", risk.Names)}")],
+        };
     }
 
     /// <summary>True if the cluster already has this configuration and this file text, including

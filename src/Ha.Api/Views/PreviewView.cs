@@ -83,10 +83,6 @@ internal static class PreviewView
             WithoutNamedParent(touched, change, cib)) { Stops = touched.Count > 0 };
     }
 
-    /// <summary>Appends warnings to a plan's summary, for clients that show only the plan.</summary>
-    public static PlanReply WithWarnings(PlanReply plan, IEnumerable<string> warnings) =>
-        plan with { Summary = plan.Summary + string.Concat(warnings.Select(text => $" Warning: {text.TrimEnd('.')}.")) };
-
     // The starts that follow the clearing of failures or history are only in the next plan.
     private static string LaterStarts(Plan plan) => plan.Resources
         .Where(one => one is { IsWanted: true, Targets.IsEmpty: true } && plan.Graph.Actions.Any(action =>
@@ -160,10 +156,12 @@ internal static class PreviewView
     }
 
     /// <summary>Previews a manual confirmation on a node without quorum, whose CIB still shows the target as a
-    /// member. The outcome is certain only if one other member is left, which is then this node.</summary>
+    /// member. The outcome is certain only if one other member is left, which is then this node, and if that has half
+    /// of the votes.</summary>
     public static PlanReply OfConfirmationWithoutQuorum(Cib cib, CibChange.ConfirmOff off, long now)
     {
-        if (cib.Status.Nodes.Where(node => node.IsMember == true && node.Name != off.Node).ToList() is not [var left])
+        if (cib.Status.Nodes.Where(node => node.IsMember == true && node.Name != off.Node).ToList() is not [var left]
+            || cib.Configuration.Nodes.Sum(node => node.Name == left.Name ? node.Votes : -node.Votes) < 0)
         {
             return new PlanReply
             {

@@ -75,7 +75,7 @@ public static class AddressChecks
     }
 
     // A link-local address may repeat on other links, and one that a rule selects at another site.
-    private static void CheckDuplicates(Configuration configuration, DiagnosticList diagnostics)
+    internal static void CheckDuplicates(Configuration configuration, DiagnosticList diagnostics)
     {
         var owners = new Dictionary<IPAddress, string>();
         foreach (var primitive in configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)

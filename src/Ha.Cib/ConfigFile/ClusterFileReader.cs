@@ -60,7 +60,10 @@ public static class ClusterFileReader
         ConfigurationChecks.Check(configuration, context, cluster?.Members);
         SupportChecks.Check(configuration, context.Diagnostics);
         ConfigurationCheck[] checks =
-            [FencingChecks.Check, AddressChecks.Check, AddressServiceChecks.Check, CheckAttributes.Validate];
+        [
+            FencingChecks.Check, AddressChecks.Check, ClonedResourceChecks.Check, AddressServiceChecks.Check,
+            CheckAttributes.Validate,
+        ];
         foreach (var check in checks.Concat(agents?.Checks ?? []))
         {
             check(configuration, context.Diagnostics);

@@ -1,17 +1,13 @@
 using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Api.Views;
-using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Daemon.Api;
 
 /// <summary>Handles POST /v1/act: a command line that changes the cluster, sent as a JSON array such as
-/// ["move","vip","--to","beta","--dry-run"]. The CLI's own command code translates it into a change. The caller needs
-/// the matching role, and the change is refused if it would stop or move other resources without --allow or
-/// --yes.</summary>
+/// ["move","vip","--to","beta","--dry-run"]. The CLI's own command code translates it into a change.</summary>
 internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<long> now)
 {
     /// <summary>Responds with the plan for a dry run, and otherwise with the outcome of the change.</summary>
@@ -19,7 +15,13 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
 
     private async Task Run(HttpContext context, byte[] body)
     {
-        var words = ParseArguments(body);
+        var query = new ApiQuery(context.Request.Query);
+        var (plan, words) = (query.Text("plan"), ParseArguments(body));
+        if (await query.IsRefused(context))
+        {
+            return;
+        }
+
         if (words is null || !node.Commands.IsChange(words))
         {
             await ApiServer.Refuse(
@@ -37,7 +39,7 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
             return;
         }
 
-        await CheckAndPropose(context, wanted);
+        await CheckAndPropose(context, wanted with { Consents = wanted.Consents with { Plan = plan } });
     }
 
     private async Task CheckAndPropose(HttpContext context, RequestedChange wanted)
@@ -55,30 +57,16 @@ internal sealed class ActEndpoint(INodeGateway node, ApiChanges changes, Func<lo
             return;
         }
 
-        var request = new GuardedChange(change, wanted.Allowed, wanted.IsDryRun, wanted.IsConfirmed);
-        await (ChangeGuard.Check(cib, node.View.IsActive, request, time) switch
+        if (wanted.IsDryRun)
         {
-            GuardVerdict.Invalid invalid => Refuse(context, ExitCode.Refused, invalid.Reason),
-            GuardVerdict.DryRun dryRun => ApiServer.Write(
-                context,
-                dryRun.Plan with
-                {
-                    Disturbed = dryRun.Disturbed,
-                    Doubt = dryRun.WhyUnreachable ?? ResumeView.StillPaused(cib, change)?.TrimEnd('.'),
-                },
-                ReplyJson.Default.PlanReply),
-            GuardVerdict.Disturbs { Resources: var disturbed } => Refuse(
-                context, ExitCode.Refused,
-                $"This command would also stop or move {string.Join(", ", disturbed)}, so nothing was changed. "
-                    + $"To accept that side effect, repeat the ha command with '--allow {string.Join(' ', disturbed)}' or '--yes', on the command line or through the API."),
-            GuardVerdict.Unreachable unreachable => Refuse(
-                context, ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. To proceed anyway, repeat the ha command with '--yes', on the command line or through the API."),
-            _ when !wanted.IsConfirmed && ResumeView.WithoutDaemon(cib, change, time) is [var name, ..] => Refuse(
-                context, ExitCode.Refused,
-                $"This command would cause {name} to be fenced, because ha is not running there. Start ha on {name} first. "
-                    + "To accept the fencing instead, repeat the ha command with '--yes', on the command line or through the API."),
-            _ => changes.Propose(context, change),
-        });
+            await changes.Preview(context, change, wanted.Consents);
+            return;
+        }
+
+        var (reply, refusal) = await changes.Commit(context, change, wanted.Consents);
+        refusal ??= reply.Code is { } code ? new ErrorReply { Code = code, Text = reply.Text } : null;
+        await (refusal is null ? ApiServer.Write(context, reply, ReplyJson.Default.ChangeReply)
+            : ApiServer.Write(context, refusal, ReplyJson.Default.ErrorReply, StatusCodes.Status409Conflict));
     }
 
     private static Task Refuse(HttpContext context, int code, string text) => ApiServer.Refuse(

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Gate;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Health;
@@ -96,7 +97,7 @@ internal sealed class ApiProcedures(INodeGateway node, ApiChanges changes, PlanC
 
         var change = view.IsRestricted ? WitnessPatch.Forward(request, procedure, requester)
             : procedure.Store(view.Cib.Configuration) with { Reason = request.Reason ?? "" };
-        var reply = request.DryRun ? null : await changes.Commit(context, change);
+        var reply = request.DryRun ? null : (await changes.Commit(context, change, Consents.SideEffects)).Reply;
         if (reply is { Outcome: "fail" } && mayRepeat)
         {
             return false;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Api;
+using Ha.Api.Gate;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Microsoft.AspNetCore.Http;
@@ -69,14 +70,29 @@ internal sealed class ApiQuery(IQueryCollection query)
         return values.Count == 0 ? null : values[0];
     }
 
-    /// <summary>Refuses the parameters that have not been read. A change needs this, because a misspelled dryRun would
-    /// otherwise apply it.</summary>
-    public void RefuseOthers()
+    /// <summary>Returns what a request for a change agrees to.</summary>
+    public Consents Consents() => new()
+    {
+        Yes = Flag("yes"), Plan = Text("plan"),
+        Removed = Text("remove")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [],
+        Accepted = Text("accept")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [],
+    };
+
+    /// <summary>Responds with 400 and returns true if a parameter is invalid or has not been read. A change needs this,
+    /// because a misspelled dryRun would otherwise apply it.</summary>
+    public async Task<bool> IsRefused(HttpContext context)
     {
         foreach (var name in query.Keys.Except(_read, StringComparer.OrdinalIgnoreCase))
         {
-            Fail($"The query parameter '{UserText.Printable(name)}' is unknown, so nothing was changed. This request accepts {string.Join(" and ", _read)}.");
+            Fail($"The query parameter '{UserText.Printable(name)}' is unknown, so nothing was changed. This request accepts {string.Join(", ", _read)}.");
         }
+
+        if (Error.Length > 0)
+        {
+            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, Error);
+        }
+
+        return Error.Length > 0;
     }
 
     private DateTimeOffset? Time(string name, Func<string, DateTimeOffset, TimeZoneInfo, DateTimeOffset?> parse)

@@ -33,20 +33,13 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
             ReplyJson.Default.PlanReply);
     }
 
-    /// <summary>Handles POST /v1/revisions/N/rollback. Query parameters: dryRun, and expectRevision, with which a
-    /// client makes sure that the configuration has not changed since its dry run.</summary>
+    /// <summary>Handles POST /v1/revisions/N/rollback.</summary>
     public async Task Rollback(HttpContext context)
     {
         var query = new ApiQuery(context.Request.Query);
-        var (expected, isDryRun) = (query.Number("expectRevision"), query.Flag("dryRun"));
-        query.RefuseOthers();
-        if (query.Error.Length > 0)
-        {
-            await ApiServer.Refuse(context, StatusCodes.Status400BadRequest, ExitCode.Usage, query.Error);
-            return;
-        }
-
-        if (await changes.IsRefused(context, isDryRun ? AccessRole.Viewer : AccessRole.Admin)
+        var (isDryRun, expected, consents) = (query.Flag("dryRun"), query.Number("expectRevision"), query.Consents());
+        if (await query.IsRefused(context)
+            || await changes.IsRefused(context, isDryRun ? AccessRole.Viewer : AccessRole.Admin)
             || await revisions.Read(context) is not { } old)
         {
             return;
@@ -56,26 +49,10 @@ internal sealed class ApiRollback(INodeGateway node, ApiRevisions revisions, Api
         var restored = EditedConfiguration.RolledBack(cib.Configuration, old.Configuration);
         var change = Renames.WithOverrides(cib, new CibChange.SetConfiguration(
             restored, old.SourceText, expected ?? cib.Revision, $"rollback to revision {old.Revision}"));
-        if (await changes.RemovesProtected(context, change))
-        {
-            return;
-        }
-
-        if (!isDryRun)
-        {
-            await changes.Propose(context, change);
-            return;
-        }
-
-        var preview = PreviewView.Of(cib, change, changes.Now);
-        var plan = PreviewView.WithWarnings(preview.Reply, Renames.Warnings(cib, change));
-        var refusal = BuiltInAgents.Catalog.Validation.Parameters.Refusal(cib.Configuration, change) ?? preview.Refusal;
-        await (refusal.Length > 0
-            ? ApiServer.Refuse(context, StatusCodes.Status409Conflict, ExitCode.Refused, refusal)
-            : ApiServer.Write(
-                context,
-                plan with { Changes = Difference(context, cib, cib with { Configuration = restored }) },
-                ReplyJson.Default.PlanReply));
+        await (!isDryRun ? changes.Propose(context, change, consents) : changes.Preview(
+            context, change, consents,
+            plan => plan with { Changes = Difference(context, cib, cib with { Configuration = restored }) },
+            isFromCaller: false));
     }
 
     private List<string> Difference(HttpContext context, Cib before, Cib after)

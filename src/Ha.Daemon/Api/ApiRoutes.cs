@@ -71,7 +71,7 @@ internal sealed class ApiRoutes
             : ApiServer.Refuse(
                 context, StatusCodes.Status404NotFound, ExitCode.NoSuchObject,
                 "Metrics are disabled on this node. Set metrics.listen in node.conf to enable them.")));
-        app.MapPost("/v1/change", WithoutQuery(_changes.Change));
+        app.MapPost("/v1/change", _changes.Change);
         app.MapPost("/v1/configuration", _changes.Configuration);
         app.MapPost("/v1/tool", RequireViewer(WithoutQuery(new ApiTools(_node, _changes, Pending).Run)));
         app.MapPost("/v1/command", RequireViewer(context =>
@@ -84,7 +84,7 @@ internal sealed class ApiRoutes
                 Role = AccessRoles.Name(ApiServer.RoleOf(context, _node.View.Cib.Configuration)),
             },
             ReplyJson.Default.AccessReply)));
-        app.MapPost("/v1/act", RequireViewer(WithoutQuery(new ActEndpoint(_node, _changes, Now).Run)));
+        app.MapPost("/v1/act", RequireViewer(new ActEndpoint(_node, _changes, Now).Run));
         app.MapGet("/v1/configuration", RequireViewer(new ApiClusterFile(_node).Handle));
         app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
         app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));

@@ -2,6 +2,7 @@ using System.Text;
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.CrmTools;
+using Ha.Api.Gate;
 using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 using Microsoft.AspNetCore.Http;
@@ -113,11 +114,18 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
     private async Task<(CibChange Change, ToolOutcome End)> CommitAll(
         HttpContext context, ToolOutcome.Change step, bool isAgent)
     {
+        var (principal, cancel) = (ApiServer.PrincipalOf(context), context.RequestAborted);
+        if (step.LateRevision is { } revision
+            && await changes.Submission.Preview(new(revision, principal, step.Consents), mayAskHosts: true, cancel) is var plan
+            && (plan.Error ?? ChangeGate.Refusal(plan.Value!.Findings!)) is { } refusal)
+        {
+            return (revision, ToolOutcome.Fail.Of(refusal));
+        }
+
         foreach (var change in step.All)
         {
-            var principal = ApiServer.PrincipalOf(context);
             var end = (isAgent ? pending.AnswerAtOnce(change, principal) : null)
-                ?? await Commit(change, principal, context.RequestAborted);
+                ?? await Commit(change, principal, cancel, step.Consents);
             if (end is ToolOutcome.Fail)
             {
                 return (change, end);
@@ -183,7 +191,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
         }
     }
 
-    private async Task<ToolOutcome> Commit(CibChange wanted, string principal, CancellationToken cancel)
+    private async Task<ToolOutcome> Commit(
+        CibChange wanted, string principal, CancellationToken cancel, Consents? consents = null)
     {
         if (pending.ShouldBuffer(wanted))
         {
@@ -191,7 +200,9 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
             return new ToolOutcome.Print("");
         }
 
-        switch (await changes.Propose(wanted, principal, isAgent: true, cancel))
+        var result = await changes.Submission.Submit(
+            new ChangeRequest(wanted, principal, consents ?? Consents.SideEffects) { IsFromTool = true }, cancel);
+        switch (result.Outcome)
         {
             case ChangeOutcome.Ok ok:
                 // Wait until the change is visible locally, because agents read values back immediately.
@@ -204,7 +215,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
 
                 return new ToolOutcome.Print("");
             case ChangeOutcome.Fail fail:
-                return new ToolOutcome.Fail(ExitCode.Failed, fail.Reason);
+                return result.LacksConsent ? ToolOutcome.Fail.Of(result.Refusal!)
+                    : new ToolOutcome.Fail(AgentTools.ExitCodeOf(result.Refusal?.Code), fail.Reason);
             default:
                 return new ToolOutcome.Fail(ExitCode.TimedOut, "the cluster did not confirm the change in time, so it may or may not take effect");
         }

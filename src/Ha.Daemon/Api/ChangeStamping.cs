@@ -6,8 +6,7 @@ using Ha.InformationBase.Model;
 namespace Ha.Daemon.Api;
 
 /// <summary>Prepares a client's change for the log. The author comes from the socket credentials and the time from the
-/// cluster clock, never from the client. Names are validated, the mask of a secret is refused, and free text is reduced
-/// to one line.</summary>
+/// cluster clock, never from the client. Names are validated, and free text is reduced to one line.</summary>
 internal static class ChangeStamping
 {
     private static readonly string[] s_fencingActions = ["reboot", "off", "on"];
@@ -42,7 +41,7 @@ internal static class ChangeStamping
             CibChange.Cleanup cleanup => cleanup with { Reason = PlainText.Line(cleanup.Reason) },
             _ => change,
         };
-        return MaskedValues.Refusal(cib.Configuration, stamped) ?? stamped switch
+        return stamped switch
         {
             CibChange.SetConfiguration set => NameChecks.FirstProblem(set.Configuration),
             CibChange.ConfirmOff off => ValidateNode(cib, off.Node),

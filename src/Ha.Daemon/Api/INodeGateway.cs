@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.Health.Facts;
 using Ha.History;
 using Ha.InformationBase.ConfigFile;
@@ -34,6 +35,10 @@ internal interface INodeGateway
 
     /// <summary>Checks a file's parameters against this node's agents, and adds their default monitors.</summary>
     Task<ClusterFile> CheckAgents(ClusterFile file, CancellationToken cancel) => Task.FromResult(file);
+
+    /// <summary>Asks every online node what it finds wrong with a new configuration.</summary>
+    Task<IReadOnlyList<HostReport>> InspectHosts(Configuration next, CancellationToken cancel) =>
+        HostService?.Inspect(next, cancel) ?? Task.FromResult<IReadOnlyList<HostReport>>([]);
 
     /// <summary>Completes at the next committed change or epoch change.</summary>
     Task NextChange(CancellationToken cancel);

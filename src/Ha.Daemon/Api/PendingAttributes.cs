@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Api;
 using Ha.Api.CrmTools;
+using Ha.Api.Gate;
 using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
@@ -130,7 +131,8 @@ internal sealed class PendingAttributes(INodeGateway node, ApiChanges changes)
 
             if (!next.Set.IsPermanent || PermanentValue(node.View.Cib, next.Set) == next.Before)
             {
-                var outcome = await changes.Propose(next.Set, principal, isAgent: true, default);
+                var request = new ChangeRequest(next.Set, principal, Consents.SideEffects) { IsFromTool = true };
+                var (outcome, _) = await changes.Submission.Submit(request, default);
                 if (outcome is not ChangeOutcome.Ok && node.View.Epoch is not EpochState.Active)
                 {
                     continue;

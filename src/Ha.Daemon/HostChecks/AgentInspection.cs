@@ -45,10 +45,7 @@ internal static class AgentInspection
         var known = await QueryMetadata(primitives, settings, cancel);
         var secrets = settings.OpenSecrets();
         var found = primitives
-            .SelectMany(primitive => CheckParameters(primitive, known[primitive.Agent!])
-                .Concat(CheckUnitTimeouts(configuration, primitive, known[primitive.Agent!]))
-                .Concat(MissingSecrets(primitive, secrets)))
-            .ToList();
+            .SelectMany(primitive => CheckAgent(configuration, primitive, known[primitive.Agent!], secrets)).ToList();
         if (Witnesses.Contains(configuration, settings.Name))
         {
             // A witness needs no agents and has no secrets.
@@ -56,6 +53,8 @@ internal static class AgentInspection
         }
 
         found.AddRange(checksHost ? await InspectHost(configuration, primitives, secrets, settings.Name, cancel) : []);
+        found.AddRange(checksHost && IsResourceHost(configuration, settings.Name)
+            ? Api.AccessNames.CheckOnHost(configuration) : []);
         found.AddRange(checksHost ? await StoreInspection.Of(configuration, settings) : []);
         found.AddRange(MissingAlerts(configuration, settings.Name));
         found.AddRange(Alerts.AlertProgramChecks.Check(configuration));
@@ -74,12 +73,38 @@ internal static class AgentInspection
         return new ClusterFile(isWrong ? null : monitored, [.. read.Diagnostics, .. found]);
     }
 
+    /// <summary>Returns what this host finds wrong with each of some primitives.</summary>
+    public static async Task<List<(string Resource, Diagnostic Diagnostic)>> OfEach(
+        Configuration configuration, List<Primitive> primitives, NodeSettings settings, CancellationToken cancel)
+    {
+        primitives = primitives.FindAll(one => one.Agent is { } agent && !FencingDevices.IsWatchdog(agent));
+        var (known, secrets) = (await QueryMetadata(primitives, settings, cancel), settings.OpenSecrets());
+        var found = new List<(string, Diagnostic)>();
+        foreach (var primitive in primitives)
+        {
+            cancel.ThrowIfCancellationRequested();
+            found.AddRange(CheckAgent(configuration, primitive, known[primitive.Agent!], secrets)
+                .Concat(await InspectHost(configuration, [primitive], secrets, settings.Name, cancel))
+                .Select(one => (primitive.Id, one)));
+        }
+
+        return found;
+    }
+
     /// <summary>Returns this host's settings, which have its node name. Returns the defaults if the file is missing,
     /// unreadable or invalid, because a cluster file can be checked on any machine.</summary>
     public static NodeSettings SettingsIn(string nodeFile) =>
         (ClusterFileInput.ReadBytes(nodeFile) is ({ } bytes, _)
             ? NodeFile.Read(Path.GetFileName(nodeFile), bytes, new NodeSettings()).Settings : null)
         ?? new NodeSettings();
+
+    private static IEnumerable<Diagnostic> CheckAgent(
+        Configuration configuration, Primitive primitive, AgentDescription description, SecretStore secrets) =>
+        CheckParameters(primitive, description).Concat(CheckUnitTimeouts(configuration, primitive, description))
+            .Concat(MissingSecrets(primitive, secrets));
+
+    private static bool IsResourceHost(Configuration configuration, string self) =>
+        Environment.IsPrivilegedProcess && Witnesses.OtherNodes(configuration).Any(node => node.Name == self);
 
     // Runs the built-in agents' checks of this host, such as database prerequisites. They are skipped if the user is
     // not root or the host is not a cluster node.
@@ -90,7 +115,7 @@ internal static class AgentInspection
         var diagnostics = new DiagnosticList();
         var nodes = Witnesses.OtherNodes(configuration)
             .Select(node => (node.Name, node.Addresses is [var first, ..] ? first : node.Name)).ToList();
-        if (!Environment.IsPrivilegedProcess || !nodes.Any(node => node.Name == self))
+        if (!IsResourceHost(configuration, self))
         {
             return diagnostics.Items;
         }
@@ -125,7 +150,7 @@ internal static class AgentInspection
 
         var storage = await HostInspection.OfResources(configuration, primitives, self, new HostReader(), cancel);
         var access = await DatabaseAccessInspection.Of(configuration, primitives, self, cancel);
-        return [.. diagnostics.Items, .. storage, .. access, .. Api.AccessNames.CheckOnHost(configuration)];
+        return [.. diagnostics.Items, .. storage, .. access];
     }
 
     // A directory that cannot be read has already been reported by the agent's checks.

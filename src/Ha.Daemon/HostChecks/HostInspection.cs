@@ -24,12 +24,12 @@ internal static partial class HostInspection
         CancellationToken cancel)
     {
         var diagnostics = new DiagnosticList();
-        var cloned = configuration.Resources.OfType<Clone>().SelectMany(ResourceTree.Of).Select(one => one.Id).ToList();
+        bool IsCloned(Primitive primitive) => ResourceIndex.PathTo(configuration, primitive.Id).Any(one => one is Clone);
         var (routing, bgp) = (new RoutingDaemon(), (BgpState?)null);
-        var all = primitives.ToList();
-        var mounted = all.Where(one => one.Agent is { Class: "ocf", Type: "Filesystem" })
-            .Select(one => FencingDevices.ParametersOf(one).GetValueOrDefault("device")).OfType<string>().ToList();
-        foreach (var primitive in all)
+        var mounted = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Select(configuration.WithTemplate).Where(one => one.Agent is { Class: "ocf", Type: "Filesystem" })
+            .Select(one => FencingDevices.ParametersOf(one).GetValueOrDefault("device")).OfType<string>();
+        foreach (var primitive in primitives)
         {
             var parameters = FencingDevices.ParametersOf(primitive);
             var findings = primitive.Agent switch
@@ -37,12 +37,12 @@ internal static partial class HostInspection
                 { IsFencing: true, Type: SbdReport.Agent } =>
                     await SbdInspection.Of(configuration, primitive, self, host, cancel),
                 { Class: "ocf", Type: "drbd" } =>
-                    DrbdInspection.Of(parameters, mounted, self, host)
+                    DrbdInspection.Of(parameters, [.. mounted], self, host)
                         .Concat(BootActivation.OfUnits(host, "drbd.service")),
 
                 { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { IsRouted: true } vip =>
                     AddressInspection.OfRouted(
-                        vip.Address, cloned.Contains(primitive.Id),
+                        vip.Address, IsCloned(primitive),
                         (bgp ??= await routing.State(cancel)).ToRouters(vip.Peers, configuration),
                         AddressInspection.Subnets()),
                 { Class: "ha", Type: "vip" } when VirtualAddresses.HasProvider(primitive) =>
@@ -53,11 +53,8 @@ internal static partial class HostInspection
                 { Class: "ha", Type: "vip" or "virtual-router" } or { Class: "ocf", Type: "IPaddr2" or "IPaddr" } =>
                     AddressInspection.OfCloud(configuration, host),
 
-                { Class: "ocf", Type: "Filesystem" } when cloned.Contains(primitive.Id) =>
-                    OfClonedFileSystem(parameters),
-
                 // Cloned storage is meant to be active on several nodes.
-                { Class: "ocf" } agent when !cloned.Contains(primitive.Id) =>
+                { Class: "ocf" } agent when !IsCloned(primitive) =>
                     await OfExclusiveStorage(agent.Type, parameters, host, cancel),
                 _ => [],
             };
@@ -99,13 +96,6 @@ internal static partial class HostInspection
                 $"corosync names this node '{one.Name}', but its name in ha is '{self}', so the ha daemon will not join the cluster",
                 $"set 'name = {one.Name}' in /etc/ha/node.conf")).ToList();
     }
-
-    private static IEnumerable<HostFinding> OfClonedFileSystem(ValueMap<string> parameters) =>
-        parameters.GetValueOrDefault("fstype") is ("ext2" or "ext3" or "ext4" or "xfs" or "btrfs") and var type
-        && !BooleanText.IsTrue(parameters.GetValueOrDefault("force_clones"))
-        && !(parameters.GetValueOrDefault("options") ?? "").Split(',').Contains("bind")
-            ? [new HostFinding("HA2195", $"{type} is destroyed if two nodes mount it, but this file system is in a clone", "take the resource out of the clone")]
-            : [];
 
     private static async Task<IEnumerable<HostFinding>> OfExclusiveStorage(
         string agent, ValueMap<string> parameters, IHostReader host, CancellationToken cancel) => agent switch

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Ha.Actors.Membership;
 using Ha.Actors.Reports;
 using Ha.Daemon.Api;
+using Ha.Daemon.HostChecks;
 using Ha.Daemon.Web;
 using Ha.Engine;
 using Ha.Health.Records;
@@ -17,6 +18,9 @@ internal sealed partial class NodeHost
 {
     // For the facts that change without a commit.
     private static readonly TimeSpan s_reportInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly ResourceCache<bool> s_hasStorage =
+        new(configuration => ChangeInspection.StorageOf(configuration).Any());
 
     private void OnReportsChanged() => _node?.Tell(new ReportsChanged());
 
@@ -38,6 +42,7 @@ internal sealed partial class NodeHost
         CertificateSource() with { Interval = CertificateWatch.Interval },
         TakeoverSource(),
         ListenerSource(),
+        StorageSource(),
     ];
 
     private void OnListenerChanged(bool isWarning, string text)
@@ -52,6 +57,18 @@ internal sealed partial class NodeHost
               where listener is { Problem: not null } && !(listener.LacksAddress
                   && VirtualAddresses.HoldersOf(view.Cib.Configuration, listener.Address.Address).Any())
               select listener.Problem) is [_, ..] text ? text : null);
+
+    // A danger is looked at more often, so that its condition ends soon after the repair.
+    private static ReportSource.Observed StorageSource() => new(
+        NodeRecords.UnsafeStorage,
+        view => Task.Run(() => ChangeInspection.DangerToStorage(view.Cib.Configuration, view.Self)))
+    {
+        IsNeeded = view => !Witnesses.Contains(view.Cib.Configuration, view.Self)
+            && (ReportRules.Published(view, NodeRecords.UnsafeStorage) is not null
+                || s_hasStorage.Of(view.Cib.Configuration)),
+        Interval = TimeSpan.FromMinutes(5),
+        PauseAfter = danger => danger is null ? null : s_reportInterval,
+    };
 
     private ReportSource.Known RotationSource() =>
         new(NodeKeyRules.RotationAttribute, _ => _link is EmbeddedLink { IsRotationUnfinished: true } ? "true" : null);

@@ -24,7 +24,7 @@ using Ha.Resources.Linux.Rtnetlink;
 namespace Ha.Daemon.Hosts;
 
 /// <summary>Carries out each <see cref="HostRequest"/> of a local admin or of another node's daemon.</summary>
-internal sealed class HostService : IDisposable
+internal sealed partial class HostService : IDisposable
 {
     private const long MaxReportBytes = 32 * 1024 * 1024;
 
@@ -161,6 +161,7 @@ internal sealed class HostService : IDisposable
             Ok() with { Data = Encoding.UTF8.GetBytes(NodesFile.Write(list)) },
         HostRequestKind.RemoveNode => await Remove(request.Name, HostIdentity.In(request.Value), cancel),
         HostRequestKind.Stop or HostRequestKind.Dissolve => await Shutdown.Begin(request, cancel),
+        HostRequestKind.Inspect => await InspectHere(request, cancel),
         HostRequestKind.Report => await Report(request.Words, cancel),
         _ => new HostAnswer(_settings.Name, HostAnswer.Unsupported),
     };

@@ -38,10 +38,4 @@ internal static class StoreInspection
         return diagnostics.Items;
     }
 
-    /// <summary>Returns why a file should not replace a store that works, or null.</summary>
-    public static string? WhyNotReplaced(Configuration running, ClusterFile file) =>
-        StoreInUse.Of(running) is { } store && file.Diagnostics.Any(one => one.Code == "HA2243")
-        && StoreWitness.UrlOf(file.Configuration!) != store.Url
-            ? "The file's witness-store does not work, and would replace one that does. Nothing was changed. Correct the URL, or add --yes to apply it anyway."
-            : null;
 }

@@ -1,4 +1,3 @@
-using System.Net;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
@@ -29,7 +28,7 @@ internal static class HandoverOrders
             where released.Count > 0
             from start in actions[Tasks.Start]
             where Takes(run, start.Resource!, start.Node!, stop.Resource!, released)
-            select (Start: start, Stop: stop)).Concat(OfRemovedAddresses(run, actions)).ToList();
+            select (Start: start, Stop: stop)).Concat(OfRemoved(run, actions)).ToList();
         if (handovers.Count == 0)
         {
             return synapses;
@@ -52,17 +51,43 @@ internal static class HandoverOrders
         && Released(run, old, node) is { Count: > 0 } released && Takes(run, added, node, old, released)
         && !RenamedResources.HasRun(run, added);
 
+    /// <summary>Returns what is still held by resources that should no longer have it, and whose stop is not planned,
+    /// as in maintenance mode.</summary>
+    public static ILookup<(Holding, PolicyNode?), (PolicyResource Holder, PolicyNode Node)> Unreleased(PolicyRun run)
+    {
+        var former = run.Cib.Status.Former.Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
+        var stops = (former.Count == 0 ? [] : run.Actions)
+            .Where(action => action is { Task: Tasks.Stop, IsOptional: false, IsRunnable: true })
+            .Select(action => (action.Resource, action.Node)).ToHashSet();
+        return (
+            from resource in former.Count == 0 ? [] : run.Resources.SelectMany(TreeOf)
+            where resource.IsPrimitive && former.Contains(InstanceId.ResourceOf(resource.HistoryId))
+            from node in resource.ActiveOn
+            where !stops.Contains((resource, node))
+            from held in HeldBy(
+                resource, node, resource.IsRemoved ? Parameters.Of(run, resource, node) : Released(run, resource, node))
+            select (Held: held, Holder: (resource, node))).ToLookup(one => one.Held, one => one.Holder);
+    }
+
+    /// <summary>Returns what a resource holds on a node. The node is null for what no other node may have.</summary>
+    public static IEnumerable<(Holding Thing, PolicyNode? Node)> HeldBy(
+        PolicyResource resource, PolicyNode node, IEnumerable<KeyValuePair<string, string>> parameters) =>
+        Holding.AllOf(resource.Agent, parameters).Select(held => (held, held.IsPerHost ? node : null));
+
+    private static IEnumerable<PolicyResource> TreeOf(PolicyResource resource) =>
+        resource.Children.SelectMany(TreeOf).Prepend(resource);
+
     // A removed resource keeps its last parameters, so Released is empty for it.
-    private static IEnumerable<(PolicyAction Start, PolicyAction Stop)> OfRemovedAddresses(
+    private static IEnumerable<(PolicyAction Start, PolicyAction Stop)> OfRemoved(
         PolicyRun run, ILookup<string, PolicyAction> actions)
     {
-        IEnumerable<(IPAddress Address, PolicyAction Action)> AddressesOf(PolicyAction action) => VirtualAddresses
-            .Of(action.Resource!.Agent, Parameters.Of(run, action.Resource, action.Node!))
-            .Select(address => (address, action));
+        IEnumerable<((Holding, PolicyNode?) Held, PolicyAction Action)> HeldFor(PolicyAction action) =>
+            HeldBy(action.Resource!, action.Node!, Parameters.Of(run, action.Resource!, action.Node!))
+                .Select(held => (held, action));
         return (
             from stop in actions[Tasks.Stop].Where(stop => stop.Resource is { IsRemoved: true, Parent: null })
-                .SelectMany(AddressesOf)
-            join start in actions[Tasks.Start].SelectMany(AddressesOf) on stop.Address equals start.Address
+                .SelectMany(HeldFor)
+            join start in actions[Tasks.Start].SelectMany(HeldFor) on stop.Held equals start.Held
             select (start.Action, stop.Action)).Distinct();
     }
 

@@ -3,6 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Placement;
+using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
@@ -30,6 +31,7 @@ internal sealed class LiveHolds
     private readonly FailedFencings _failedFencings;
     private readonly PolicyNode? _uncleanNode;
     private readonly PolicyRun _run;
+    private readonly ILookup<(Holding, PolicyNode?), (PolicyResource Holder, PolicyNode Node)> _unreleased;
     private RelatedProbes? _related;
 
     /// <param name="run">The finished scheduler run.</param>
@@ -37,7 +39,7 @@ internal sealed class LiveHolds
     /// <param name="streaks">The failure streaks.</param>
     public LiveHolds(PolicyRun run, Status status, List<FailureStreak> streaks)
     {
-        _run = run;
+        (_run, _unreleased) = (run, HandoverOrders.Unreleased(run));
         _unfencing = UnfenceableNodes.ReportsOf(run);
         _failedFencings = new FailedFencings(run);
         _removedProbes = new RemovedProbes(run, status);
@@ -147,6 +149,11 @@ internal sealed class LiveHolds
             holds.Add(new Hold(why, null));
         }
 
+        if (action.Is(Tasks.Start) && _unreleased.Count > 0)
+        {
+            holds.AddRange(HolderHolds(resource, node));
+        }
+
         if (action.Is(Tasks.Start) && CloneLimits.OfStart(resource) is { } limit)
         {
             holds.Add(new Hold(limit, null));
@@ -159,6 +166,14 @@ internal sealed class LiveHolds
 
         return holds;
     }
+
+    private IEnumerable<Hold> HolderHolds(PolicyResource resource, PolicyNode node) =>
+        from held in HandoverOrders.HeldBy(resource, node, Parameters.Of(_run, resource, node))
+        from old in _unreleased[held]
+        where old.Holder.Source.Id != resource.Source.Id
+        select new Hold(
+            new Why(Cause.WaitsFor, $"{old.Holder.Id} still has the {held.Thing.Kind} {held.Thing.Value} on {old.Node.Name}, and must stop first"),
+            null);
 
     private static Why OfRepeatedProbe(string subject, string node) =>
         new(Cause.WaitsForProbe, $"{subject} is being probed again on {node}, and the result may change the planned actions");

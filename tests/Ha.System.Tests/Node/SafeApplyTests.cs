@@ -21,7 +21,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
     public async Task A_script_sees_the_difference_and_is_not_asked()
     {
         await Run("apply", Write("a.conf", WithC));
-        var (code, output, _) = await Run("apply", Write("a.conf", TestNode.Configuration + "\nresources.a.op.monitor.interval = 5s"));
+        var (code, output, _) = await Run("apply", Write("a.conf", TestNode.Configuration + "\nresources.a.op.monitor.interval = 5s"), "--remove", "c");
         Assert.Equal(0, code);
         Assert.Matches("(?m)^- resources.c ", output);
         Assert.EndsWith("\nApplied revision 3: 1 changed, 1 removed.\n", output, StringComparison.Ordinal);
@@ -33,11 +33,11 @@ public sealed class SafeApplyTests : IAsyncLifetime
     [InlineData("", "--remove a", ExitCode.Refused)]
     [InlineData("", "--dry-run", ExitCode.Ok)]
     [InlineData("", "--remove c", ExitCode.Ok)]
-    [InlineData("", "--yes", ExitCode.Ok)]
+    [InlineData("", "--yes", ExitCode.Refused)]
     [InlineData("cluster.properties.confirm-removals = false", "", ExitCode.Ok)]
-    public async Task With_the_option_a_script_must_confirm_a_removal(string more, string flags, int expected)
+    public async Task A_script_must_name_a_removal(string more, string flags, int expected)
     {
-        await Run("apply", Write("a.conf", WithC + "cluster.properties.confirm-removals = true"));
+        await Run("apply", Write("a.conf", WithC));
         var (code, _, _) = await Run(
             ["apply", Write("a.conf", $"{TestNode.Configuration}\n{more}"), .. flags.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         Assert.Equal(expected, code);
@@ -47,10 +47,10 @@ public sealed class SafeApplyTests : IAsyncLifetime
     [Fact]
     public async Task A_rollback_needs_the_confirmation_too()
     {
-        await Run("apply", Write("a.conf", WithC + "cluster.properties.confirm-removals = true"));
+        await Run("apply", Write("a.conf", WithC));
         var (code, _, error) = await Run("rollback", "1");
         Assert.Equal(ExitCode.Refused, code);
-        Assert.Contains("add --remove c, or --yes", error, StringComparison.Ordinal);
+        Assert.Contains("add --remove c.", error, StringComparison.Ordinal);
     }
 
     [Fact]

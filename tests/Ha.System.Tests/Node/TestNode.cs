@@ -1,5 +1,6 @@
 using System.Text;
 using Ha.Actors.Replication;
+using Ha.Api.Replies;
 using Ha.Cli.Commands.Service;
 using Ha.Daemon.Api;
 using Ha.Daemon.Events;
@@ -106,6 +107,12 @@ internal sealed class TestNode : INodeGateway, IListeningNode, IAsyncDisposable
 
     /// <summary>Counts down with each change that reached the log.</summary>
     public CountdownEvent? Arrivals { get; set; }
+
+    /// <summary>What the hosts find wrong with a new configuration.</summary>
+    public Func<Configuration, IReadOnlyList<HostReport>> Hosts { get; set; } = _ => [];
+
+    public Task<IReadOnlyList<HostReport>> InspectHosts(Configuration next, CancellationToken cancel) =>
+        Task.FromResult(Hosts(next));
 
     public async Task<ChangeOutcome> Propose(
         CibChange change, string principal, TimeSpan deadline, CancellationToken cancel)

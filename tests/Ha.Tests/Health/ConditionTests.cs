@@ -116,6 +116,8 @@ public sealed class ConditionTests
         ["alert-undelivered/log/n3"] = Attribute(FailingAlerts.Attribute, "[\"log\"]"),
         ["record-unreadable/redis-record-db"] = Option("redis-record-db", "garbage"),
         ["procedure-failed/cluster-stop"] = new(world => EndStop(world, "failed"), world => EndStop(world, "canceled")),
+        ["setting-unsafe/HA2215"] = File("resources.twin { agent = \"ha:vip\", params.ip = 10.0.0.100, meta.target-role = Stopped }"),
+        ["host-unsafe/n3"] = Attribute(NodeRecords.UnsafeStorage, "fstab"),
         ["node-outdated/n3"] = Commands("property ha-record-feature-level 4; transient n3 #ha-feature-level 2", "transient n3 #ha-feature-level 4"),
     };
 

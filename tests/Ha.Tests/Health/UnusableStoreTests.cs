@@ -1,3 +1,5 @@
+using Ha.Api.Gate;
+using Ha.Daemon.HostChecks;
 using Ha.Daemon.WitnessStore;
 using Ha.Health.Sources;
 using Ha.Hocon;
@@ -20,9 +22,14 @@ public sealed class UnusableStoreTests
     {
         var world = new HealthWorld(HealthWorld.Pair);
         world.Apply(new StoreInUse("id", Working).Store());
+        world.Set(StoreWitness.Option, Working);
+        var present = world.Cib;
         world.Set(StoreWitness.Option, url);
-        var file = new ClusterFile(world.Cib.Configuration, [new Diagnostic(Ha.Hocon.Severity.Warning, warning, default, "")]);
-        Assert.Equal(isRefused, StoreInspection.WhyNotReplaced(world.Cib.Configuration, file) is not null);
+        var next = world.Cib.Configuration;
+        var input = GateWorld.Input(
+            present, new CibChange.SetConfiguration(next, "", null, ""), world.Now, null,
+            ChangeInspection.IsNeeded(present.Configuration, next) ? [new("n1", warning, "", "", "", false)] : []);
+        Assert.Equal(isRefused, ChangeGate.Judge(input).Exists(one => one.Refuses));
     }
 
     [Theory]

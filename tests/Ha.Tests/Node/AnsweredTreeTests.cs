@@ -26,7 +26,7 @@ public sealed class AnsweredTreeTests
         {
             var caught = new ChangeInterceptor { Output = TextWriter.Null, Error = TextWriter.Null };
             await CommandTree.RunInProcess(["stop", $"r{number}"], caught);
-            return Assert.Single(caught.Captured!.Allowed!);
+            return Assert.Single(caught.Captured!.Consents.Allowed!);
         })));
         Assert.Equal(Enumerable.Range(0, 200).Select(number => $"r{number}"), wanted);
     }

@@ -1,11 +1,13 @@
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Gate;
 using Ha.Api.Procedures;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Policy.Live;
+using Ha.Tests.Health;
 using Ha.Tests.Policy;
 
 namespace Ha.Tests.Node;
@@ -129,9 +131,8 @@ public sealed class CommandOutcomeTests
     public void The_primitive_of_a_promotable_clone_cannot_be_moved()
     {
         Start(Database);
-        var request = new GuardedChange(new CibChange.RequestMove("db", "n2", "", 0), null, false, IsForced: true);
-        var verdict = Assert.IsType<GuardVerdict.Invalid>(ChangeGuard.Check(_world.Cib, true, request, _world.Now));
-        Assert.EndsWith("run 'ha move db-clone'.", verdict.Reason, StringComparison.Ordinal);
+        var finding = ChangeGate.Invalid(GateWorld.Input(_world.Cib, new CibChange.RequestMove("db", "n2", "", 0), _world.Now));
+        Assert.EndsWith("run 'ha move db-clone'.", finding!.Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Api;
+using Ha.Api.Gate;
 using Ha.Api.Views;
 using Ha.Daemon.Events;
 using Ha.Daemon.Hosting;
@@ -9,6 +10,7 @@ using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.Policy.Live;
 using Ha.Resources.Agents;
+using Ha.Tests.Health;
 using Ha.Tests.Policy;
 
 namespace Ha.Tests.Node;
@@ -82,7 +84,7 @@ public sealed class RunningChangeTests
     {
         Begin(Guest, "move vm n2", progress);
         Assert.Equal(
-            isRefused, ChangeGuard.WhyCleanupMustWait(_world.Cib, new CibChange.Cleanup("vm", null, ""), _world.Now) is not null);
+            isRefused, ValidityRules.Cleanup(GateWorld.Input(_world.Cib, new CibChange.Cleanup("vm", null, ""), _world.Now)).Any());
     }
 
     [Theory]

@@ -1,10 +1,12 @@
 using System.Text;
 using Ha.Api;
+using Ha.Api.Gate;
 using Ha.Cli.Commands.Recipes;
 using Ha.Daemon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Tests.Health;
 
 namespace Ha.Tests.Readiness;
 
@@ -60,9 +62,10 @@ public sealed class CheckFileTests
     [Theory, InlineData("vip", true), InlineData("app", false), InlineData("service", false)]
     public void A_protected_resource_is_removed_only_by_name(string named, bool isRefused) => Assert.Equal(
         isRefused,
-        ProtectedResources.Refusal(
-            Read(File + "resources.app.meta.protected = true").Configuration!,
-            new CibChange.SetConfiguration(Configuration.Empty, "", null, ""), [named]) is not null);
+        RemovalRule.Of(GateWorld.Input(
+            Cib.Empty with { Configuration = Read(File + "resources.app.meta.protected = true").Configuration! },
+            new CibChange.SetConfiguration(Configuration.Empty, "", null, ""), 0,
+            new() { Removed = [named], NamesRemovals = true })).Any());
 
     [Theory]
     [InlineData("service", "", "\n"), InlineData("haproxy", "\uFEFF", "\r\n"), InlineData("redis", "", "\r")]

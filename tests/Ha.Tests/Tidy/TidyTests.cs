@@ -31,7 +31,7 @@ public sealed partial class TidyTests
         ["Ha.History"] = [],
         ["Ha.Simulation"] = ["Ha.Actors", "Ha.Api", "Ha.Balancing", "Ha.Engine", "Ha.Vrrp"],
         ["Ha.Health"] = ["Ha.Actors", "Ha.Databases"],
-        ["Ha.Api"] = ["Ha.Health"],
+        ["Ha.Api"] = ["Ha.Health", "Ha.Vrrp"],
         ["Ha.Daemon"] = ["Ha.Api", "Ha.Engine", "Ha.History", "Ha.Mariadb", "Ha.Postgres", "Ha.Redis", "Ha.Vrrp"],
         ["Ha.Cli"] = ["Ha.Daemon", "Ha.Simulation"],
         ["Ha.Node"] = ["Ha.Cli"],

@@ -70,7 +70,7 @@ internal sealed class TokenSession(
             }
 
             CibChange signed = admin is null ? change : change with { Reason = $"{change.Reason}, on behalf of {admin}" };
-            var sent = await client.Post("v1/change", CibCodec.Encode(signed), ReplyJson.Default.ChangeReply, cancel);
+            var sent = await client.Submit(signed, cancel);
             if (sent.Value is { Outcome: "ok" })
             {
                 return Exceptions;

@@ -95,8 +95,7 @@ internal static class ChangeCommands
         var (_, cib, _) = await client.ReadCib(cancel);
         foreach (var change in cib is null ? [] : CleanupTarget.OfNotInstalled(cib, node))
         {
-            var sent = await client.Post(
-                "v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
+            var sent = await client.Submit(change, cancel);
             if (sent.Value is not { Outcome: "ok" })
             {
                 return;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ha.Api.Gate;
 
 namespace Ha.Cli.Commands.Changes;
 
@@ -23,9 +24,11 @@ internal sealed class ChangeFlags
 
     public Option<string[]> Remove { get; } = new("--remove")
     {
-        Description = "Confirm the removal of this resource, even if it is protected (repeatable)",
+        Description = "Confirm that this resource, group or clone is stopped and deleted (repeatable)",
         HelpName = "RESOURCE",
     };
+
+    public Option<string[]> Accept { get; } = Arguments.Accept();
 
     /// <summary>True for a command that replaces the configuration.</summary>
     public bool CanRemove { get; init; }
@@ -41,6 +44,17 @@ internal sealed class ChangeFlags
         if (CanRemove)
         {
             command.Add(Remove);
+            command.Add(Accept);
         }
     }
+
+    /// <summary>Returns what the command line agrees to.</summary>
+    /// <param name="named">The resources that the command names; null if it may stop or move any.</param>
+    public Consents ConsentsOf(ParseResult parsed, IReadOnlyList<string>? named) => new()
+    {
+        Yes = parsed.GetValue(Yes),
+        Allowed = named is null ? null : [.. named, .. parsed.GetValue(Allow) ?? []],
+        Removed = parsed.GetValue(Remove) ?? [],
+        Accepted = parsed.GetValue(Accept) ?? [],
+    };
 }

@@ -1,11 +1,9 @@
 using System.CommandLine;
-using System.Globalization;
 using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Commands.Config;
 using Ha.Cli.Commands.Queries;
-using Ha.Cli.Text;
 using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
@@ -15,10 +13,12 @@ using Ha.Policy;
 
 namespace Ha.Cli.Commands.Changes;
 
-/// <summary>The common flow of commands that change the cluster: read the CIB, validate names, preview the effect,
-/// refuse unrequested disruption, send the change and wait.</summary>
+/// <summary>The common flow of commands that change the cluster: read the CIB, validate names, show what the daemon's
+/// gate says, send the change and wait.</summary>
 internal static class ChangeRun
 {
+    private const int MaxAttempts = 5;
+
     private static readonly TimeSpan s_defaultWait = TimeSpan.FromSeconds(60);
 
     /// <summary>Submits a change, or previews it for --dry-run.</summary>
@@ -61,71 +61,52 @@ internal static class ChangeRun
         return await Send(call, client, parsed, flags, state, cib, change, named, now, cancel, mustWait);
     }
 
-    /// <summary>Previews, checks and sends a change that has already been built. A new configuration goes through <see
-    /// cref="ConfigurationReview"/>; <c>file</c> is the path that it was read from, if any.</summary>
+    /// <summary>Reviews and sends a change that has already been built; <c>file</c> is the path that it was read from,
+    /// if any. If the cluster changes after the review, the review is repeated.</summary>
     public static async Task<int> Send(
         Invocation call, NodeClient client, ParseResult parsed, ChangeFlags flags, CibReply state, Cib cib,
         CibChange change, IReadOnlyList<string>? named, long now, CancellationToken cancel, bool mustWait = false,
         string? file = null)
     {
-        change = change is CibChange.SetConfiguration given ? Renames.WithOverrides(cib, given) : change;
-        var request = new GuardedChange(
-            change, named?.Concat(parsed.GetValue(flags.Allow) ?? []).ToHashSet(StringComparer.Ordinal),
-            parsed.GetValue(flags.DryRun), parsed.GetValue(flags.Yes));
-        var isConfiguration = change is CibChange.SetConfiguration;
-        if (!(isConfiguration && request.IsDryRun) && NoQuorumError(state, change) is { } quorumError)
+        for (var attempt = 1; ; attempt++)
         {
-            return call.Fail(ExitCode.NoQuorum, quorumError);
-        }
-
-        if (ProtectedResources.Refusal(cib.Configuration, change, parsed.GetValue(flags.Remove) ?? []) is { } lost)
-        {
-            return call.Fail(ExitCode.Refused, lost);
-        }
-
-        if (Guard(call, state, cib, isConfiguration ? request with { IsDryRun = false } : request, now) is { } refused)
-        {
-            return refused;
-        }
-
-        // Scripts need --yes for other reasons, so that option must not hide these warnings.
-        if (request.IsForced && DisruptionPrompt.Warning(cib, change, now) is [_, ..] warning)
-        {
-            call.Note($"Warning: {warning.TrimEnd()}");
-        }
-
-        if (request is { IsForced: false, IsDryRun: false }
-            && await DisruptionPrompt.Refusal(call, client, cib, change, now, cancel) is { } refusal)
-        {
-            return call.Fail(ExitCode.Refused, refusal);
-        }
-
-        if (change is CibChange.SetConfiguration set)
-        {
-            var review = new ConfigurationReview(call, request.IsDryRun, request.IsForced, file)
+            var shown = change is not CibChange.SetConfiguration given ? change
+                : Renames.WithOverrides(cib, given) with { ExpectedRevision = given.ExpectedRevision ?? cib.Revision };
+            var review = new ChangeReview(call, client, cib, state.Node, shown, flags.ConsentsOf(parsed, named), file);
+            var (reply, error) = parsed.GetValue(flags.DryRun)
+                ? new(null, await review.DryRun(cancel)) : await Commit(review, state, cancel);
+            if (error is null)
             {
-                Removable = parsed.GetValue(flags.Remove) ?? [],
-            };
-            var (reviewed, code) = await review.Run(client, state, cib, set, now, cancel);
-            if (reviewed is null)
-            {
-                return code;
+                return reply is null ? ExitCode.Ok : await Follow(parsed, flags, review, reply, now, mustWait, cancel);
             }
 
-            change = reviewed;
-        }
+            if (error.Code != ExitCode.RevisionMoved || attempt == MaxAttempts
+                || change is CibChange.SetConfiguration { ExpectedRevision: not null }
+                || await client.ReadCib(cancel) is not ({ } newState, { } newCib, _))
+            {
+                return call.Fail(error);
+            }
 
-        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
-        if (sent.Value is not { } reply)
-        {
-            return call.Fail(sent.Error!);
+            call.Note("The cluster has changed meanwhile, so the change is checked again.");
+            (state, cib) = (newState, newCib);
         }
+    }
 
-        if (reply.Outcome != "ok")
-        {
-            return call.Fail(ExitCodeOfFailure(state, change, reply), reply.Text);
-        }
+    private static async Task<ApiResult<ChangeReply>> Commit(
+        ChangeReview review, CibReply state, CancellationToken cancel)
+    {
+        var (consents, refusal) = await review.Approve(cancel);
+        var sent = consents is null ? new(null, refusal) : await review.Client.Submit(review.Change, cancel, consents);
+        return sent.Value is { Outcome: not "ok" } reply
+            ? new(null, new ErrorReply { Code = reply.Code ?? ExitCodeOfFailure(state, review.Change, reply), Text = reply.Text })
+            : sent;
+    }
 
+    private static async Task<int> Follow(
+        ParseResult parsed, ChangeFlags flags, ChangeReview review, ChangeReply reply, long now, bool mustWait,
+        CancellationToken cancel)
+    {
+        var (call, client, cib, _, change, _, file) = review;
         if (file is not null)
         {
             OutdatedFile.Record(call, file, reply.Revision);
@@ -161,43 +142,6 @@ internal static class ChangeRun
         CibChange.SetConfiguration { ExpectedRevision: { } seen } when seen != reply.Revision => ExitCode.RevisionMoved,
         _ => ExitCode.Failed,
     };
-
-    // Returns the exit code if the command ends here, with a refusal or a dry run; otherwise null.
-    private static int? Guard(Invocation call, CibReply state, Cib cib, GuardedChange request, long now)
-    {
-        if (request.Change is CibChange.SetConfiguration set
-            && call.Root.Agents.Validation.Parameters.Refusal(cib.Configuration, set) is { } mistake)
-        {
-            return call.Fail(ExitCode.BadConfiguration, mistake);
-        }
-
-        switch (ChangeGuard.Check(cib, state.Active, request, now))
-        {
-            case GuardVerdict.Invalid invalid:
-                return call.Fail(ExitCodeOfInvalid(cib, request.Change), invalid.Reason);
-            case GuardVerdict.DryRun dryRun:
-                call.Print(dryRun.Plan, ReplyJson.Default.PlanReply, PreviewText.Of);
-                if (dryRun.WhyUnreachable is { } why && !call.Json)
-                {
-                    call.Note($"Without --yes, the command would be refused. {why}. Adding --yes skips this check, but does not solve the problem.");
-                }
-
-                return ExitCode.Ok;
-            case GuardVerdict.Disturbs { Resources: var disturbed }:
-                return call.Fail(
-                    ExitCode.Refused,
-                    DisruptionPrompt.Warning(cib, request.Change, now)
-                    + $"This command would also stop or move {string.Join(", ", disturbed.Select(id => WithSourceLocation(cib, id)))}. "
-                    + $"Nothing was changed. Use --dry-run to see the effects. To proceed, add --allow {string.Join(' ', disturbed)}, or --yes.");
-            case GuardVerdict.Unreachable unreachable:
-                return call.Fail(
-                    ExitCode.CannotBeReached, $"{unreachable.Reason.TrimEnd('.')}. {DisruptionPrompt.Warning(cib, request.Change, now)}Nothing was changed. "
-                    + "Remove the cause first. With --yes, the command is submitted anyway, but the cause remains."
-                    + (request.Change is CibChange.RequestMove ? " The cluster drops a move that it cannot carry out, and does not retry it later." : ""));
-            default:
-                return null;
-        }
-    }
 
     /// <summary>Prints the outcome and, if requested, waits until the cluster is idle. In JSON mode, one object is
     /// printed at the end. In text mode, the commit is reported before the wait begins.</summary>
@@ -241,24 +185,5 @@ internal static class ChangeRun
         }
 
         return error is null ? ExitCode.Ok : call.Fail(error);
-    }
-
-    private static int ExitCodeOfInvalid(Cib cib, CibChange change) => change switch
-    {
-        CibChange.SetConfiguration { ExpectedRevision: { } expected } when expected != cib.Revision =>
-            ExitCode.RevisionMoved,
-        CibChange.ConfirmOff or CibChange.SetConfiguration => ExitCode.Refused,
-        _ => ExitCode.Failed,
-    };
-
-    private static string? NoQuorumError(CibReply state, CibChange change) =>
-        state.Active || state.Quorate || change is CibChange.ConfirmOff
-            ? null
-            : $"{state.Node} cannot accept changes: {state.Reason.TrimEnd('.')}. Run 'ha status' on each node to see which nodes it can reach.";
-
-    private static string WithSourceLocation(Cib cib, string id)
-    {
-        var origin = NameLookup.AllResources(cib.Configuration).FirstOrDefault(resource => resource.Id == id)?.Origin;
-        return origin is { File.Length: > 0 } ? $"{id} (defined at {origin})" : id;
     }
 }

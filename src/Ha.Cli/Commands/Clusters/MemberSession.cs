@@ -123,7 +123,7 @@ internal sealed class MemberSession(
                 return ExitCode.Ok;
             }
 
-            var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, Cancel);
+            var sent = await client.Submit(change, Cancel);
             if (sent.Value is not { } reply || !await Refresh())
             {
                 return Call.Fail(sent.Error ?? _error!);

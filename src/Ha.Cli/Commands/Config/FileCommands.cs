@@ -58,9 +58,10 @@ internal static class FileCommands
         var allow = AllowEnvironment();
         var noAgents = NoAgents();
         var node = new Option<bool>("--node") { Description = $"Check a node.conf file instead of a cluster configuration (default: {NodeFile.DefaultPath})" };
+        var accept = Arguments.Accept();
         var command = new Command("check", "Validate a configuration file, with or without a running cluster")
         {
-            file, strict, allow, noAgents, node,
+            file, strict, allow, noAgents, node, accept,
         };
         command.SetAction(async (parsed, cancel) =>
         {
@@ -71,7 +72,8 @@ internal static class FileCommands
             }
 
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = await Read(call, path, parsed.GetValue(allow), cancel);
+            var cib = await ReadCib(call, cancel);
+            var input = Read(call, path, parsed.GetValue(allow), cib);
             if (input.File is not { } read)
             {
                 return call.Fail(ExitCode.BadData, input.Error);
@@ -84,6 +86,7 @@ internal static class FileCommands
                 read = read with { Diagnostics = [.. read.Diagnostics, .. await CheckSelinux(call, read, cancel)] };
             }
 
+            read = UnsafeSettings.AsErrors(read, (cib ?? Cib.Empty).Configuration, parsed.GetValue(accept) ?? []);
             if (read is { HasErrors: false, Configuration: { } configuration } && !call.Json)
             {
                 var settings = AgentInspection.SettingsIn(NodeFile.DefaultPath);
@@ -156,7 +159,7 @@ internal static class FileCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = await Read(call, path, parsed.GetValue(allow), cancel);
+            var input = Read(call, path, parsed.GetValue(allow), await ReadCib(call, cancel));
             var (code, read) = await Load(call, path, input, agents: false, cancel);
             if (read?.Configuration is not { } configuration)
             {
@@ -204,7 +207,7 @@ internal static class FileCommands
         {
             var call = CommandRoot.InvocationOf(parsed);
             var path = parsed.GetValue(file) ?? DefaultFile;
-            var input = await Read(call, path, parsed.GetValue(allow), cancel);
+            var input = Read(call, path, parsed.GetValue(allow), await ReadCib(call, cancel));
             var (code, read) = await Load(call, path, input, !parsed.GetValue(noAgents), cancel);
             if (read?.Configuration is not { } configuration)
             {
@@ -221,11 +224,6 @@ internal static class FileCommands
 #pragma warning disable RS0030 // The command line's time is the time of day.
             var now = state.Now ?? DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 #pragma warning restore RS0030
-            if (!parsed.GetValue(flags.Yes) && StoreInspection.WhyNotReplaced(cib.Configuration, read) is { } refusal)
-            {
-                return call.Fail(ExitCode.Refused, refusal);
-            }
-
             configuration = Completed(cib.Configuration, configuration);
             var change = new CibChange.SetConfiguration(
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");
@@ -236,15 +234,16 @@ internal static class FileCommands
         return command;
     }
 
-    // Reads the file with the nodes of this host's cluster, or alone if no daemon answers.
-    private static async Task<ClusterFileInput> Read(
-        Invocation call, string path, string[]? allow, CancellationToken cancel)
+    // Returns null if no daemon answers.
+    private static async Task<Cib?> ReadCib(Invocation call, CancellationToken cancel)
     {
         using var client = call.Connect();
-        var cib = File.Exists(call.Socket) ? (await client.ReadCib(cancel)).Cib : null;
-        return ClusterFileInput.Read(
-            path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
+        return File.Exists(call.Socket) ? (await client.ReadCib(cancel)).Cib : null;
     }
+
+    // Reads the file with the nodes of this host's cluster, or alone if there is none.
+    private static ClusterFileInput Read(Invocation call, string path, string[]? allow, Cib? cib) => ClusterFileInput.Read(
+        path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
 
     // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.
     private static Configuration Completed(Configuration committed, Configuration file) =>

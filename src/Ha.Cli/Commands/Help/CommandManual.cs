@@ -257,8 +257,8 @@ internal static class CommandManual
 
             At a terminal, the command asks before it stops, deletes or fences anything. It also asks if the file looks
             outdated, because it would undo a recent change that was made elsewhere. Without a terminal it does not ask,
-            but refuses to delete resources if the cluster option confirm-removals is set. Use --expect-rev to protect
-            a script against concurrent changes.
+            but a deletion needs --remove NAME. Every online node checks the change, and a new risk of an outage or of
+            lost data needs --accept CODE. Use --expect-rev to protect a script against concurrent changes.
             """,
             ("Preview the effects of applying /etc/ha/cluster.conf", "ha apply --dry-run"),
             ("Apply /etc/ha/cluster.conf", "ha apply"),

@@ -224,7 +224,7 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
     {
         using var client = call.ConnectForChange();
         var change = PatchLock.Replace(cib, null, $"released the 'ha node patch' lock of {node}");
-        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, cancel);
+        var sent = await client.Submit(change, cancel);
         return sent.Value is { Outcome: not "ok" } reply
             ? new ErrorReply { Code = ExitCode.Failed, Text = reply.Text } : sent.Error;
     }

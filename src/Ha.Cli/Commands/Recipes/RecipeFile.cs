@@ -25,7 +25,6 @@ internal static class RecipeFile
             # All settings are described in 'man cluster.conf'.
 
             cluster.name = {{RecipeDraft.Quoted(request.Cluster)}}
-            cluster.properties.confirm-removals = true   # A script needs --remove NAME or --yes to delete a resource.
 
             {{Nodes(request)}}
 

@@ -131,7 +131,7 @@ internal sealed class StorageCommand
         // The volume is complete without this record, which only guards against a second --first.
         using var client = call.Connect();
         var mark = new CibChange.SetAttribute(self, volume.FirstAttribute, volume.IsFirst ? "1" : null, false, "ha storage prepare");
-        await client.Post("v1/change", CibCodec.Encode(mark), ReplyJson.Default.ChangeReply, cancel);
+        await client.Submit(mark, cancel);
 
         var reply = new VolumeReply(
             volume.Name, volume.Device, volume.Port, volume.IsFirst, hasDirectory ? volume.Aside : null);

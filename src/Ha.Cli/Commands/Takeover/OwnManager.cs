@@ -193,7 +193,7 @@ internal sealed class OwnManager(
     private Task Commit(CibChange change) => host.WaitFor("HaCluster confirms a change", async () =>
     {
         using var client = new NodeClient(settings.Socket, host.Limit);
-        var sent = await client.Post("v1/change", CibCodec.Encode(change), ReplyJson.Default.ChangeReply, host.Cancel);
+        var sent = await client.Submit(change, host.Cancel);
         var reply = sent.Value ?? throw new IOException(sent.Error!.Text);
         if (reply.Outcome == "fail" && !AgentTools.IsRevisionConflict(change, reply.Revision))
         {

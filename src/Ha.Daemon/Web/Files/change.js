@@ -6,6 +6,7 @@ import { list } from './words.js';
 import { canTry, code } from './command.js';
 import { lacks, plan } from './outcome.js';
 import { ClusterFile } from './file.js';
+import { advice } from './findings.js';
 import { ProcedureForm } from './procedures.js';
 import { Result } from './result.js';
 
@@ -137,7 +138,7 @@ function attempt() {
   tried.preview(async () => offer(wanted, await send([...wanted, '--dry-run'])));
 }
 
-const send = all => ask('/v1/act', { method: 'POST', body: JSON.stringify(all) });
+const send = (all, query = '') => ask(`/v1/act${query}`, { method: 'POST', body: JSON.stringify(all) });
 
 function riskOf(verb, node) {
   return verb === 'confirm-off' ? {
@@ -155,21 +156,23 @@ function offer(wanted, reply) {
   const sure = h('input', { type: 'checkbox', id: 'sure' });
   const button = h('button', { type: 'button', class: 'main', 'data-key': 'do' }, 'Run this command');
   const risk = wanted[0] === 'node' ? riskOf(wanted[1], wanted[2]) : null;
-  const needsWord = others.length > 0 || reply.doubt || risk || reply.actions.some(action => action.startsWith('fence '));
+  const needsWord = others.length > 0 || reply.doubt || risk || reply.findings.some(one => one.refuses)
+    || reply.actions.some(action => action.startsWith('fence '));
   button.disabled = Boolean(needsWord);
   sure.addEventListener('change', () => { button.disabled = !sure.checked; });
-  button.addEventListener('click', () => carryOut(needsWord ? [...wanted, '--yes'] : wanted));
+  button.addEventListener('click', () => carryOut(needsWord ? [...wanted, '--yes'] : wanted, reply.plan));
   return [plan(reply),
     risk && h('p', { class: 'well bad' }, icon('alert'), risk.warning),
     reply.doubt && h('p', { class: 'well warn' }, icon('alert'), reply.doubt),
+    ...reply.findings.filter(one => one.code === 'disruption').map(advice),
     others.length > 0 && h('p', { class: 'well warn' }, icon('alert'), `This also stops or moves ${list(others, 8)}.`),
     lacks(role) ?? h('p', { class: 'do' }, needsWord && h('label', {}, sure, ` ${risk?.consent ?? 'I accept these effects'}`), button)];
 }
 
-async function carryOut(wanted) {
+async function carryOut(wanted, shown) {
   const because = reason.value;
   fill(line, code(`ha ${wanted.map(quoted).join(' ')}`));
-  if (await tried.submit(() => send(wanted)) && reason.value === because) {
+  if (await tried.submit(() => send(wanted, `?plan=${shown}`)) && reason.value === because) {
     reason.value = '';
   }
 }

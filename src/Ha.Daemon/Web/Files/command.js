@@ -7,7 +7,7 @@ import { why } from './why.js';
 const tried = /^ha (move|start|stop|restart|cleanup|pause|resume|procedures cancel|balancer (drain|undrain)|node (drain|undrain|maintenance|fence|confirm-off))\b/;
 
 /** True for a command that the change screen takes. */
-export const canTry = command => tried.test(command) && !/\bNODE\b/.test(command);
+export const canTry = command => tried.test(command) && !/\bNODE\b|--help/.test(command);
 
 /** Where the change screen tries it. */
 export const placeOf = command => `#change/${encodeURIComponent(command)}`;

@@ -6,7 +6,8 @@ import { ask, guest, oneAtATime } from './node.js';
 import { withLineNumbers } from './gutter.js';
 import { code } from './command.js';
 import { hunksOf, merge } from './merge.js';
-import { lacks, plan } from './outcome.js';
+import { review } from './findings.js';
+import { plan } from './outcome.js';
 import { failure, Result } from './result.js';
 import { count } from './words.js';
 
@@ -148,8 +149,8 @@ export class ClusterFile {
   #attempt() {
     const [{ revision }, body] = [this.#base, this.text.value];
     const send = query => ask(`/v1/configuration?expectRevision=${revision}${query}`, { method: 'POST', body });
-    const apply = async () => {
-      const reply = await this.#result.submit(() => send(''));
+    const apply = async consents => {
+      const reply = await this.#result.submit(() => send(consents));
       if (reply && this.#base.revision === revision) {
         this.#begin({ revision: reply.revision, text: body }, this.text.value);
       }
@@ -157,18 +158,22 @@ export class ClusterFile {
     };
     this.#result.preview(async () => {
       const reply = await send('&dryRun=true');
+      const warnings = reply.diagnostics.filter(one => !reply.findings.some(found => found.code === one.code && found.line === one.line));
       return [code(`ha apply cluster.conf --expect-rev ${revision}`),
         reply.changes.length === 0 && h('p', {}, 'The file matches the current configuration.'), plan(reply),
-        lacks('admin') ?? h('p', { class: 'do' }, h('button', { type: 'button', class: 'main', 'data-key': 'do', onclick: apply }, 'Apply'))];
+        warnings.length > 0 && this.#list(warnings), review(reply, 'Apply', apply)].flat();
     });
   }
 
   #mistakes(error) {
     const found = (error.reply?.diagnostics ?? []).sort((one, other) => (one.severity === 'error' ? 0 : 1) - (other.severity === 'error' ? 0 : 1));
-    return found.length === 0 ? failure(error)
-      : h('ul', { class: 'advice' }, found.map(one => h('li', { class: one.severity === 'error' ? 'bad' : 'warn' },
-        h('button', { type: 'button', class: 'link', onclick: () => this.#goTo(one) }, `Line ${one.line}, column ${one.column}`),
-        h('b', {}, one.message, one.code && ` [${one.code}]`), one.fix && h('span', {}, one.fix))));
+    return found.length === 0 ? failure(error) : this.#list(found);
+  }
+
+  #list(found) {
+    return h('ul', { class: 'advice' }, found.map(one => h('li', { class: one.severity === 'error' ? 'bad' : 'warn' },
+      h('button', { type: 'button', class: 'link', onclick: () => this.#goTo(one) }, `Line ${one.line}, column ${one.column}`),
+      h('b', {}, one.message, one.code && ` [${one.code}]`), one.fix && h('span', {}, one.fix))));
   }
 
   #goTo({ line, column }) {

@@ -2,8 +2,9 @@
 
 import { code } from './command.js';
 import { fill, h, icon } from './dom.js';
+import { review } from './findings.js';
 import { ask, oneAtATime, status } from './node.js';
-import { lacks, plan } from './outcome.js';
+import { plan } from './outcome.js';
 import { failure, Result } from './result.js';
 import { clock, day, span } from './words.js';
 
@@ -147,11 +148,9 @@ async function showChanges(revision, target) {
 function previewRollback(revision, result) {
   // The rollback is refused if the configuration changes after this preview.
   const path = `/v1/revisions/${revision}/rollback?expectRevision=${listedRevision}`;
-  const button = h('button', { type: 'button', class: 'main', 'data-key': 'do' }, `Roll back to revision ${revision}`);
-  button.addEventListener('click', () => result.submit(() => ask(path, { method: 'POST' })));
-  result.preview(async () => [
-    code(`ha rollback ${revision}`),
-    plan(await ask(`${path}&dryRun=true`, { method: 'POST' })),
-    lacks('admin') ?? h('p', { class: 'do' }, button),
-  ]);
+  const submit = (consents) => result.submit(() => ask(path + consents, { method: 'POST' }));
+  result.preview(async () => {
+    const reply = await ask(`${path}&dryRun=true`, { method: 'POST' });
+    return [code(`ha rollback ${revision}`), plan(reply), ...review(reply, `Roll back to revision ${revision}`, submit)];
+  });
 }

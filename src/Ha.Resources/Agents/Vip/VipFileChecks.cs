@@ -31,27 +31,7 @@ internal static class VipFileChecks
         }
 
         CheckPeers(configuration, diagnostics);
-        CheckClones(configuration, diagnostics);
         ProviderFileChecks.Check(configuration, diagnostics);
-    }
-
-    // The loopback interface is exempt, because the servers of a balancer with direct routing all need the address.
-    private static void CheckClones(Configuration configuration, DiagnosticList diagnostics)
-    {
-        var cloned = configuration.Resources.OfType<Clone>()
-            .Where(clone => clone.Meta.EffectiveValue("clone-max") is not ("0" or "1"))
-            .SelectMany(ResourceTree.Of).Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
-        foreach (var vip in VipParameters.PrimitivesOf(configuration).Where(one => cloned.Contains(one.Id)))
-        {
-            if (VipParameters.Read(vip.Parameters.EffectiveValues()).Parameters
-                is { IsRouted: false, Provider: null, Nic: not "lo" } arp)
-            {
-                diagnostics.Warning(
-                    "HA2217", new Position(vip.Origin.File ?? "", vip.Origin.Line, vip.Origin.Column),
-                    $"'{vip.Id}' is cloned, so several nodes would have {arp.Address}, which is an address conflict",
-                    "take it out of the clone; to spread traffic over nodes, use a balancer, or announce = bgp for anycast");
-            }
-        }
     }
 
     // A node publishes the state of its sessions once for each IP version.

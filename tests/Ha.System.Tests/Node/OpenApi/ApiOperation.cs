@@ -9,15 +9,24 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
     private static readonly ApiParameter s_past = new("atMs", "integer", "Answer for this past time, in Unix milliseconds");
     private static readonly ApiParameter s_at = new("at", "string", "Answer for this past time, written as for 'ha why --at'");
 
+    private static readonly ApiParameter s_plan =
+        new("plan", "string", "Refuse the change unless its actions are those of the dry run that returned this value");
+
     private static readonly ApiParameter[] s_change =
     [
         new("dryRun", "boolean", "Return the plan, and change nothing"),
         new("expectRevision", "integer", "Refuse the change unless this is the current revision"),
+        new("remove", "string", "The resources that may be stopped and deleted, separated by commas"),
+        new("accept", "string", "The codes of the findings that are accepted, separated by commas"),
+        new("yes", "boolean", "Accept side effects, but no deletion and no danger"), s_plan,
     ];
 
     /// <summary>The routes that serve only the ha command and the agents' tools.</summary>
     public static IReadOnlyList<string> Internal { get; } =
         ["GET /v1/cib", "POST /v1/change", "POST /v1/command", "POST /v1/tool", "POST /v1/hosts"];
+
+    /// <summary>The query parameters that only those routes read.</summary>
+    public static IReadOnlyList<string> InternalQuery { get; } = ["allow string", "namesRemovals boolean"];
 
     public static IReadOnlyList<ApiOperation> All { get; } =
     [
@@ -75,7 +84,7 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
         new("POST", "/v1/revisions/{revision}/rollback", "rollBack", "Apply a revision again. Needs admin, except for a dry run",
             typeof(ChangeReply), typeof(PlanReply)) { Query = s_change },
         new("POST", "/v1/act", "act", "Run a command that changes the cluster, given as its words. Needs the command's role",
-            typeof(ChangeReply), typeof(PlanReply)) { Body = "application/json" },
+            typeof(ChangeReply), typeof(PlanReply)) { Query = [s_plan], Body = "application/json" },
         new("GET", "/v1/procedures", "listProcedures", "List the running and recent procedures", typeof(ProceduresReply)),
         new("POST", "/v1/procedures", "requestProcedure", "Start, cancel or continue a procedure. Needs admin, except for a dry run",
             typeof(ProcedureAnswer)) { Body = "application/json", Request = typeof(ProcedureRequest) },

@@ -57,7 +57,7 @@ public sealed class OpenApiTests : IAsyncLifetime
             .SelectMany(file => Regex.Matches(File.ReadAllText(file), @"\b(Text|Number|Flag|Since|Until)\(""(\w+)""\)"))
             .Select(match => $"{match.Groups[2]} {match.Groups[1].Value switch { "Number" => "integer", "Flag" => "boolean", _ => "string" }}");
         Assert.Equal(
-            read.Distinct().Order(),
+            read.Except(ApiOperation.InternalQuery).Order(),
             ApiOperation.All.SelectMany(one => one.Query).Select(one => $"{one.Name} {one.Type}").Distinct().Order());
     }
 

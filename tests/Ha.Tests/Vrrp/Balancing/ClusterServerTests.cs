@@ -1,9 +1,9 @@
 using System.Net;
 using Ha.Actors.Replication;
+using Ha.Api.Gate;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Balancing;
-using Ha.Cli.Commands.Changes;
 using Ha.Cli.Text;
 using Ha.Daemon;
 using Ha.Daemon.Api;
@@ -235,7 +235,7 @@ public sealed class ClusterServerTests : IResourceAgents
     {
         Do("settle");
         Publish("n1", "in", other);
-        Assert.Equal(warning, DisruptionPrompt.Warning(_world.Cib, new CibChange.SetMeta("web", "drained-n2", "true", ""), _world.Now));
+        Assert.Equal(warning, AdviceRules.DisruptionOf(_world.Cib, new CibChange.SetMeta("web", "drained-n2", "true", ""), _world.Now));
     }
 
     [Theory]
@@ -252,7 +252,7 @@ public sealed class ClusterServerTests : IResourceAgents
             """);
         _world.Apply(new CibChange.SetAttribute("n1", "master-gw", "100", IsPermanent: false, ""));
         Do("settle");
-        var warning = DisruptionPrompt.Warning(_world.Cib, new CibChange.SetMeta(stopped, "target-role", "Stopped", ""), _world.Now);
+        var warning = AdviceRules.DisruptionOf(_world.Cib, new CibChange.SetMeta(stopped, "target-role", "Stopped", ""), _world.Now);
         Assert.Equal(warns, warning.StartsWith($"Virtual router gw tracks {stopped}", StringComparison.Ordinal));
     }
 

@@ -23,8 +23,11 @@ hacluster_secrets: {}
 hacluster_config: ""
 
 # Whether "ha apply" gets --yes. If it is false, the run fails where that command demands the flag.
-# It demands the flag to delete a resource only if the cluster option confirm-removals is on.
 hacluster_apply_yes: true
+# The resources, groups and clones that the role may stop and delete if hacluster_config lacks them.
+hacluster_removals: []
+# The codes of the risks of an outage or of lost data that you accept, such as HA2195.
+hacluster_accepted: []
 
 # For tasks_from: patch
 hacluster_patch_command: "{{ hacluster_patch_commands[hacluster_package_manager] }}"

@@ -73,7 +73,9 @@
             quiet: true
 
         - name: Compare the copy with the cluster's configuration
-          ansible.builtin.command: ha apply /etc/ha/.ansible.conf --dry-run --exit-code --json
+          ansible.builtin.command:
+            argv: >-
+              {{ ['ha', 'apply', '/etc/ha/.ansible.conf', '--dry-run', '--exit-code', '--json'] + hacluster_consents }}
           register: hacluster_preview
           vars:
             hacluster_new_name: "'({{ hacluster_newcomers | map(attribute='name') | map('regex_escape') | join('|') }})'"
@@ -124,8 +126,7 @@
     - name: Run ha apply
       ansible.builtin.command:
         argv: >-
-          {{ ['ha', 'apply', '--reason', 'Ansible', '--wait', '10m', '--json']
-             + ['--yes'] * (hacluster_apply_yes | bool | int) }}
+          {{ ['ha', 'apply', '--reason', 'Ansible', '--wait', '10m', '--json'] + hacluster_consents }}
       register: hacluster_applied
       changed_when: hacluster_applied.rc == 0 and (hacluster_applied.stdout | from_json).changed
       when: not ansible_check_mode

@@ -11,3 +11,8 @@ hacluster_patch_commands:
   dnf: [dnf, -y, --refresh, upgrade]
   # zypper exits with 102 if a reboot is advised.
   zypper: [sh, -c, "zypper --non-interactive refresh && { zypper --non-interactive update || [ $? = 102 ]; }"]
+
+hacluster_consents: >-
+  {{ ['--yes'] * (hacluster_apply_yes | bool | int)
+     + hacluster_removals | map('regex_replace', '^', '--remove=') | list
+     + hacluster_accepted | map('regex_replace', '^', '--accept=') | list }}

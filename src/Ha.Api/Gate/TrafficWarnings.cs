@@ -3,7 +3,7 @@ using Ha.InformationBase.Model;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Vrrp.Cluster;
 
-namespace Ha.Cli.Commands.Changes;
+namespace Ha.Api.Gate;
 
 /// <summary>Describes the outages of balancers and virtual routers that a change causes. The plan does not show them,
 /// because the agents react to the change, not the scheduler.</summary>

@@ -1,0 +1,68 @@
+using System.Text.Json;
+using Ha.Api.Replies;
+using Ha.Daemon.HostChecks;
+using Ha.InformationBase.Model;
+
+namespace Ha.Daemon.Hosts;
+
+/// <summary>Collects the hosts' findings about a new configuration.</summary>
+internal sealed partial class HostService
+{
+    /// <summary>Asks each node that runs resources. One that gives no answer in time is reported as silent.</summary>
+    public async Task<IReadOnlyList<HostReport>> Inspect(Configuration next, CancellationToken cancel)
+    {
+        var view = _node.View;
+        if (!ChangeInspection.IsNeeded(view.Cib.Configuration, next))
+        {
+            return [];
+        }
+
+        var request = new HostRequest(HostRequestKind.Inspect)
+        {
+            Data = CibCodec.Encode(new CibChange.SetConfiguration(next, "", null, "")),
+        };
+        var answers = await Task.WhenAll(
+            from node in Witnesses.OtherNodes(next)
+            select node.Name == _settings.Name ? Guarded(async () => [await InspectHere(request, cancel)])
+                : view.LinkMembers.Contains(node.Name) ? _peers.Ask([node.Name], request, cancel, ChangeInspection.Limit)
+                : Task.FromResult<HostAnswer[]>([new(node.Name, HostAnswer.Unreachable)]));
+        return [.. answers.SelectMany(all => all).SelectMany(ReportsIn)];
+    }
+
+    private static IEnumerable<HostReport> ReportsIn(HostAnswer answer)
+    {
+        if (answer is { State: HostAnswer.Ok, Data: { } data })
+        {
+            return JsonSerializer.Deserialize(data, ReplyJson.Default.HostReportArray)!
+                .Select(report => report with { Node = answer.Node });
+        }
+
+        var cause = answer.State == HostAnswer.Unsupported ? "it cannot be asked with corosync or during an upgrade"
+            : "it did not answer";
+        return [new(answer.Node, HostReport.Silent, "", $"{answer.Node} has not checked this change, because {cause}. Run 'ha check' there.", "", false)];
+    }
+
+    // A check can hang in a system call, so the limit does not rely on its cancellation.
+    private async Task<HostAnswer> InspectHere(HostRequest request, CancellationToken cancel)
+    {
+        if (!CibCodec.TryDecode(request.Data ?? [], out CibChange? change, out _)
+            || change is not CibChange.SetConfiguration { Configuration: var next })
+        {
+            return Failed("The configuration cannot be decoded.");
+        }
+
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(ChangeInspection.Limit);
+        var token = limit.Token;
+        try
+        {
+            var found = await Task.Run(() => ChangeInspection.Of(_node.View.Cib.Configuration, next, _settings, token), token)
+                .WaitAsync(token);
+            return Ok() with { Data = JsonSerializer.SerializeToUtf8Bytes(found, ReplyJson.Default.HostReportArray) };
+        }
+        catch (OperationCanceledException)
+        {
+            return Failed("The check did not end in time.");
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Ha.Api.Gate;
+using Ha.InformationBase.Model;
+
+namespace Ha.Tests.Health;
+
+public sealed class HandoverTests
+{
+    [Theory]
+    [InlineData("ha:vip", "ip", "10.0.0.7", "10.0.0.7/24", true)]
+    [InlineData("ha:vip", "ip", "2001:db8::7", "2001:DB8:0::7", true)]
+    [InlineData("ha:vip", "ip", "10.0.0.7", "10.0.0.8/24", false)]
+    [InlineData("ocf:heartbeat:Filesystem", "directory", "/srv/a", "/srv/a/", true)]
+    public void A_new_resource_cannot_take_what_a_paused_one_holds_in_another_spelling(
+        string agent, string name, string held, string wanted, bool isRefused)
+    {
+        string File(string id, string value) =>
+            $"resources.{id} {{ agent = \"{agent}\", params.{name} = \"{value}\" }}";
+        var world = new HealthWorld(File("old", held));
+        world.Set("maintenance-mode", "true");
+        var next = new HealthWorld(File("heir", wanted)).Cib.Configuration;
+        var input = GateWorld.Input(world.Cib, new CibChange.SetConfiguration(next, "", null, ""), world.Now);
+        Assert.Equal(isRefused, HandoverRule.Of(input).Any());
+    }
+
+    [Theory]
+    [InlineData("device = /dev/a, directory = /srv/b", true), InlineData("device = /dev/b, directory = /srv/a", false)]
+    public void The_scheduler_starts_a_new_holder_of_a_device_only_after_the_paused_one_has_stopped(
+        string wanted, bool mustWait)
+    {
+        static string File(string id, string parameters, string node) => $$"""
+            resources.{{id}} { agent = "ocf:heartbeat:Filesystem", params { {{parameters}} } }
+            constraints.location.place { rsc = {{id}}, node = {{node}}, score = 1000 }
+            """;
+        var world = new HealthWorld(File("old", "device = /dev/a, directory = /srv/a", "n1"));
+        Activity On(string node, string id) => ActivityChecks.On(world.Cib.Status.Find(node), id);
+        world.Do("pass 60; attribute n1 maintenance true; settle");
+        world.Configure(File("heir", wanted, "n3"));
+        world.Do("settle");
+        Assert.Equal((Activity.Started, mustWait), (On("n1", "old"), On("n3", "heir") != Activity.Started));
+
+        world.Do("attribute n1 maintenance -; settle");
+        Assert.Equal((false, Activity.Started), (On("n1", "old") == Activity.Started, On("n3", "heir")));
+    }
+}
