@@ -53,6 +53,23 @@ public sealed class ActionFormTests(Browser browser)
     }
 
     [Fact, Requires(Need.Chromium)]
+    public async Task Simulate_predicts_the_loss_of_the_chosen_hosts()
+    {
+        var cluster = await PaperCluster.Start(Shop.Configuration + "\nconstraints.location.home { rsc = www, node = alpha, score = 9 }");
+        await using var open = await OpenPage.Of(cluster, await browser.Open());
+        var (page, loss) = (open.Page, open.Page.GetByRole(AriaRole.Region, new() { Name = "Loss of hosts" }));
+        await page.Link("Simulate").ClickAsync();
+        await loss.GetByLabel("alpha").CheckAsync();
+        await Expect(loss).ToContainTextAsync("www would fail over from alpha to ");
+        await Browser.Picture(page, "1280-loss");
+
+        cluster.Commit(new CibChange.SetAttribute("beta", "standby", "on", IsPermanent: true, ""), "bo");
+        cluster.Commit(new CibChange.SetAttribute("gamma", "standby", "on", IsPermanent: true, ""), "bo");
+        cluster.Settle();
+        await Expect(loss).ToContainTextAsync("www would be down.");
+    }
+
+    [Fact, Requires(Need.Chromium)]
     public async Task A_late_preview_is_dropped_and_a_change_without_an_answer_says_so()
     {
         var cluster = await PaperCluster.Start(Shop.Configuration);

@@ -447,6 +447,7 @@ internal sealed record CompletionReply
     JsonSerializerDefaults.Web, WriteIndented = true, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusReply))]
 [JsonSerializable(typeof(HostReport[]))]
+[JsonSerializable(typeof(LossReply))]
 [JsonSerializable(typeof(ConditionsReply))]
 [JsonSerializable(typeof(ProcedureRequest))]
 [JsonSerializable(typeof(ProcedureAnswer))]

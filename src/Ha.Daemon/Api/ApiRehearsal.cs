@@ -98,7 +98,7 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 
     private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs, string socket)
     {
-        var start = BackgroundProcess.Of(["rehearse", file, "--json", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
+        var start = BackgroundProcess.Of(["rehearse", file, "--json", "--from-cluster", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
         start.Environment[ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         HistoryProcess.ResetOomScore(process.Id);

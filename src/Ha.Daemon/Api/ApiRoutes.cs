@@ -52,7 +52,7 @@ internal sealed class ApiRoutes
     [
         "/v1/status", "/v1/why/NAME", "/v1/events", "/v1/cib", "/v1/settled", "/v1/change", "/v1/configuration",
         "/v1/tool", "/v1/command", "/v1/revisions", "/v1/revisions/N", "/v1/access", "/v1/act", "/v1/rehearsal", "/v1/hosts", "/metrics",
-        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/logs/NAME", "/v1/fencing", "/v1/procedures", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
+        "/v1/resources/NAME", "/v1/nodes/NAME", "/v1/logs/NAME", "/v1/fencing", "/v1/loss", "/v1/procedures", "/v1/revisions/N/changes", "/v1/revisions/N/rollback",
     ];
 
     /// <summary>Registers the routes.</summary>
@@ -86,6 +86,7 @@ internal sealed class ApiRoutes
             ReplyJson.Default.AccessReply)));
         app.MapPost("/v1/act", RequireViewer(new ActEndpoint(_node, _changes, Now).Run));
         app.MapGet("/v1/configuration", RequireViewer(new ApiClusterFile(_node).Handle));
+        app.MapGet("/v1/loss", RequireViewer(new ApiLoss(_node).Handle));
         app.MapGet("/v1/rehearsal", RequireViewer(_rehearsals.GetState));
         app.MapPost("/v1/rehearsal", RequireViewer(_rehearsals.Start));
         app.MapPost("/v1/hosts", WithoutQuery(new ApiHosts(_node, _changes, _log).Handle));

@@ -37,7 +37,7 @@ internal sealed class WebAuthMiddleware(IWebAuthenticator authenticator, TimePro
     private static readonly string[] s_allowedPaths =
     [
         "/v1/status", "/v1/why/", "/v1/events", "/v1/settled", "/v1/access", "/v1/act", "/v1/configuration", "/v1/revisions",
-        "/v1/rehearsal", "/v1/resources/", "/v1/nodes/", "/v1/fencing", "/v1/procedures", "/v1/logs/",
+        "/v1/rehearsal", "/v1/resources/", "/v1/nodes/", "/v1/fencing", "/v1/procedures", "/v1/logs/", "/v1/loss",
     ];
 
     private readonly WebSessions _sessions = new(time);

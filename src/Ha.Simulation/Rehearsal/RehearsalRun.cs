@@ -23,6 +23,7 @@ public sealed class RehearsalRun
     private readonly HashSet<string> _slow = new(StringComparer.Ordinal);
     private readonly HashSet<string> _dead = new(StringComparer.Ordinal);
     private HashSet<string> _expected = new(StringComparer.Ordinal);
+    private TimeSpan _lostPowerAt;
     private int _underWay;
     private int _requests;
     private int _fenced;
@@ -97,8 +98,22 @@ public sealed class RehearsalRun
         _cluster.Propose(_subject.Hosts[0], "configuration", new CibChange.SetConfiguration(
             _subject.Configuration, "", null, ""));
         var all = _subject.Resources.Select(resource => resource.Name).ToHashSet(StringComparer.Ordinal);
-        RunWhile(() => !_recorder.AllRun(all)
-            || _cluster.Scheduler.Now - _recorder.ChangedAt < s_quiet, s_longestBaseline);
+        void Settle() => RunWhile(
+            () => !_recorder.AllRun(all) || _cluster.Scheduler.Now - _recorder.ChangedAt < s_quiet, s_longestBaseline);
+        Settle();
+        if (!_subject.Drained.IsEmpty || _subject.Placement.Count > 0)
+        {
+            _subject.Drained.ToList().ForEach(node => SetStandby(node, "on"));
+            foreach (var (service, node) in _subject.Placement)
+            {
+                var first = _cluster[_subject.Hosts[0]];
+                _cluster.Propose(first.Name, $"ask-{_requests++}", new CibChange.RequestMove(service, node, "", first.Seconds));
+            }
+
+            RunFor(s_quiet);
+            Settle();
+        }
+
         _expected = _recorder.Running;
     }
 
@@ -114,17 +129,20 @@ public sealed class RehearsalRun
     }
 
     // True if all expected resources run, nothing has changed for a while, and every node that has a power supply has
-    // rejoined.
+    // rejoined. A node that has not noticed a loss yet may still lose quorum.
     private bool IsOver() => _recorder.AllRun(_expected) && _cluster.Scheduler.Now - _recorder.ChangedAt >= s_quiet
         && _cluster.Hosts.All(host => host.Truth.IsPowered
-            ? host.View is { IsActive: true } : _cluster.WithoutPowerSupply.Contains(host.Name));
+            ? host.View?.Epoch is EpochState.Active active && !active.Members.Any(_cluster.WithoutPowerSupply.Contains)
+            : _cluster.WithoutPowerSupply.Contains(host.Name));
 
     // True if so many nodes have lost their power supply that quorum is impossible, and the rest have had time to stop
     // their resources.
     private bool IsHopeless() => _subject.Hosts.Count > 2
         && VotesOf(
             [.. _cluster.Hosts.Where(host => !_cluster.WithoutPowerSupply.Contains(host.Name))]) < _subject.Quorum
-        && _cluster.Scheduler.Now - _recorder.ChangedAt > _subject.DetectionTime + _subject.LongestStop;
+        && _cluster.Hosts.All(host => !host.Truth.IsPowered || host.View is not { IsActive: true })
+        && _cluster.Scheduler.Now - new[] { _recorder.ChangedAt, _lostPowerAt }.Max()
+            > _subject.DetectionTime + _subject.LongestStop;
 
     private void Inject()
     {
@@ -175,6 +193,7 @@ public sealed class RehearsalRun
 
     private void LosePower(string node)
     {
+        _lostPowerAt = _cluster.Scheduler.Now;
         _cluster.WithoutPowerSupply.Add(node);
         _cluster.PowerOff(node);
     }
@@ -254,7 +273,7 @@ public sealed class RehearsalRun
                 Await(_cluster.Scheduler.Now + _subject.RecoveryTimeout,
                     () => _cluster[node].View is { IsActive: true }, () =>
                 {
-                    SetStandby(node, null);
+                    SetStandby(node, _subject.Drained.Contains(node) ? "on" : null);
                     Await(_cluster.Scheduler.Now + TimeSpan.FromSeconds(30), () => false, () => Restart(index + 1));
                 });
             });

@@ -1,6 +1,8 @@
 using Ha.Actors.Messaging;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.Policy;
 using Ha.Resources.Fencing;
 
 namespace Ha.Simulation.Rehearsal;
@@ -45,6 +47,12 @@ public sealed record RehearsalSubject
     /// <summary>The resources that should run, excluding fence devices. A promotable clone has a second entry for its
     /// promoted instance.</summary>
     public ValueList<RehearsedResource> Resources { get; private init; }
+
+    /// <summary>The nodes that run no resources, because they are drained or offline.</summary>
+    public ValueList<string> Drained { get; private init; }
+
+    /// <summary>The node on which each service runs before the fault; empty to let the scheduler choose.</summary>
+    public ValueMap<string> Placement { get; private init; }
 
     /// <summary>The fence devices.</summary>
     public ValueList<Primitive> Devices { get; private init; }
@@ -92,6 +100,22 @@ public sealed record RehearsalSubject
             DetectionTime = LostAfterOption.Of(configuration) ?? EngineTiming.CorosyncDetection(
                 Totem("token"), Totem("token_coefficient") ?? Totem("token-coefficient"), Totem("consensus"),
                 members.Count),
+        };
+    }
+
+    /// <summary>Returns this subject with the drains and the placement of a running cluster.</summary>
+    public RehearsalSubject From(Cib cluster, long now)
+    {
+        var plan = PolicyEngine.Plan(cluster, now);
+        var active = plan.Resources.ToLookup(one => one.Id);
+        return this with
+        {
+            Drained = [.. plan.Nodes.Where(node => node.IsStandby || !node.IsOnline).Select(node => node.Name).Intersect(Hosts)],
+            Placement = ValueMap<string>.Of(
+                from set in ServiceSet.AllOf(Configuration)
+                from first in active[set.Members[0].Id]
+                from node in (set.IsClone ? first.PromotedOn : set.Followed.IsEmpty ? first.ActiveOn : []).Take(1)
+                select KeyValuePair.Create(set.Tops[0].Id, node)),
         };
     }
 

@@ -55,6 +55,11 @@ internal static class RehearseCommand
         DefaultValueFactory = _ => 120,
     };
 
+    private static readonly Option<bool> s_fromCluster = new("--from-cluster")
+    {
+        Description = "Start each run from the placement and the drained nodes of the running cluster",
+    };
+
     private static readonly Option<string?> s_html = new("--html") { Description = "Also write an HTML report with charts to this file" };
 
     private static readonly Option<bool> s_exitCode = new("--exit-code")
@@ -73,6 +78,7 @@ internal static class RehearseCommand
         var command = new Command("rehearse", "Simulate failures against a configuration, and report the outages. The running cluster is not affected")
         {
             s_file, s_runs, s_faults, s_operation, s_detection, s_seed, s_lines, s_html, s_exitCode, s_allow,
+            s_fromCluster,
         };
         s_runs.Validators.Add(result =>
         {
@@ -133,13 +139,20 @@ internal static class RehearseCommand
         }
 
         using var client = call.Connect();
-        var (state, cluster, _) = File.Exists(call.Socket) ? await client.ReadCib(cancel) : default;
+        var isLive = parsed.GetValue(s_fromCluster);
+        var (state, cluster, error) = isLive || File.Exists(call.Socket) ? await client.ReadCib(cancel) : default;
+        if (isLive && error is not null)
+        {
+            return call.Fail(error);
+        }
+
         var (code, subject) = Read(call, path, parsed, state, cluster);
         if (subject is null)
         {
             return code;
         }
 
+        subject = isLive ? subject.From(cluster!, state!.Now ?? 0) : subject;
         return seed is { } one
             ? ShowRun(call, subject, one, parsed.GetValue(s_lines))
             : Rehearse(call, path, subject, parsed, cancel);

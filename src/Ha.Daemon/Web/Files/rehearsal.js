@@ -3,6 +3,7 @@
 import { fill, h, icon } from './dom.js';
 import { ask, oneAtATime, status } from './node.js';
 import { count, list, sentence, span } from './words.js';
+import * as loss from './loss.js';
 import { lacks } from './outcome.js';
 
 const interval = 1500;
@@ -10,10 +11,12 @@ const report = h('div', {});
 const begin = h('p', { class: 'do' });
 export const screen = h('div', { class: 'screen' },
   h('h1', {}, 'Simulate failures'),
-  h('p', { class: 'lead' }, 'Run hundreds of simulated failures against the current configuration, as "ha rehearse" does. The real cluster is not affected.'),
+  h('p', { class: 'lead' }, 'The real cluster is not affected.'), loss.element, h('h2', {}, 'Random failures'),
+  h('p', {}, 'Run hundreds of simulated failures, as "ha rehearse" does. Each starts from the present placement and drains.'),
   begin, report);
 
 let timer = 0;
+let shownToken = null;
 
 /** Reads the state of the simulation. */
 export const update = oneAtATime(look);
@@ -23,6 +26,10 @@ export const open = update;
 
 async function look() {
   clearTimeout(timer);
+  if (shownToken !== status?.token) {
+    shownToken = status?.token;
+    loss.update();
+  }
   try {
     show(await ask('/v1/rehearsal'));
   } catch (error) {
@@ -92,7 +99,7 @@ function bars(rows) {
     bar.style.setProperty('--median', row.median / most);
     bar.hidden = row.worst === 0;
     return h('li', {}, h('b', {}, row.name), h('span', {}, bar),
-      h('span', {}, row.worstSeed < 0 ? '' : row.worst === 0 ? 'no outage' : `median ${span(row.median)}, worst ${span(row.worst)}`,
+      h('span', {}, row.worstSeed < 0 || (row.worst === 0 && row.notRecovered > 0) ? '' : row.worst === 0 ? 'no outage' : `median ${span(row.median)}, worst ${span(row.worst)}`,
         row.notRecovered > 0 && h('span', { class: 'bad' }, ` ${row.notRecovered} of ${row.runs} did not recover`)),
       row.why?.length > 0 && row.notRecovered > 0 && h('small', {}, row.why.slice(0, 3).join('; ')));
   }));

@@ -92,6 +92,10 @@ internal sealed record ApiOperation(string Method, string Path, string Id, strin
         {
             Query = [new("index", "integer", "Also wait for the change whose reply had this index")],
         },
+        new("GET", "/v1/loss", "predictLoss", "Predict the loss of hosts from the present state", typeof(LossReply))
+        {
+            Query = [new("nodes", "string", "The hosts that fail, separated by commas")],
+        },
         new("GET", "/v1/rehearsal", "getRehearsal", "Get the state of the last failure simulation", typeof(RehearsalStateReply)),
         new("POST", "/v1/rehearsal", "startRehearsal", "Start a failure simulation. Needs operator", typeof(RehearsalStateReply))
         {

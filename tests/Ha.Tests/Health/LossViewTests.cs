@@ -1,0 +1,25 @@
+using Ha.Api.Views;
+
+namespace Ha.Tests.Health;
+
+/// <summary>The service www runs on n2.</summary>
+public sealed class LossViewTests
+{
+    [Theory]
+    [InlineData("", "pass 1", "n1", "www would keep running on n2.")]
+    [InlineData("", "attribute n1 standby on", "n2", "www would fail over from n2 to n3.")]
+    [InlineData("", "attribute n1 standby on; attribute n3 standby on", "n2", "www would be down.")]
+    [InlineData("", "pass 1", "n1 n3", "www would be down. The remaining nodes would have no quorum.")]
+    [InlineData("", "leave n3", "n1", "www would be down. The remaining nodes would have no quorum.")]
+    [InlineData("", "pass 1", "n1 n2 n3", "www would be down. No node would remain.")]
+    [InlineData("", "property maintenance-mode true", "n2", "www would be down.")]
+    [InlineData("fencing.power.targets = [n1, n3]", "pass 1", "n2", "www would be down. No remaining node could fence n2")]
+    [InlineData(HealthWorld.Pair, "pass 1", "n2", "www would fail over from n2 to n1.")]
+    public void The_prediction_starts_from_the_present_state(string file, string commands, string lost, string expected)
+    {
+        var world = new HealthWorld(file);
+        world.Do($"{commands}; settle");
+        var service = Assert.Single(LossView.Of(world.Cib, lost.Split(' '), world.Now).Services);
+        Assert.StartsWith(expected, service.Text, StringComparison.Ordinal);
+    }
+}
