@@ -1,3 +1,4 @@
+using Ha.Databases;
 using Ha.Tests.Database;
 
 namespace Ha.Patched.Tests;

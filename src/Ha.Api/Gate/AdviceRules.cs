@@ -15,7 +15,8 @@ internal static class AdviceRules
             ? [new(StillPausedCode, FindingReply.None, note)] : [];
 
     public static IEnumerable<FindingReply> Disruption(GateInput input) =>
-        DisruptionOf(input.Cib, input.Change, input.Now).TrimEnd() is [_, ..] text ? [Advice(DisruptionCode, text)] : [];
+        DisruptionOf(input.Cib, input.Change, input.Now).TrimEnd() is [_, ..] text
+            ? [Advice(DisruptionCode, text)] : [];
 
     public static IEnumerable<FindingReply> Overrides(GateInput input) =>
         from text in input.Change is CibChange.SetConfiguration set ? Renames.Warnings(input.Cib, set) : []
@@ -30,7 +31,9 @@ internal static class AdviceRules
 
         if (!input.View.IsActive || input.Cib.Status.Nodes.Any(node => node is { IsMember: true, Join: "pending" }))
         {
-            yield return Advice("unsettled", "A node is still joining, or the cluster is waiting for quorum or fencing. The cluster may therefore start or stop more resources, or fence more nodes, than this preview shows.");
+            yield return Advice(
+                "unsettled", "A node is still joining, or the cluster is waiting for quorum or fencing. "
+                    + "The cluster may therefore start or stop more resources, or fence more nodes, than this preview shows.");
         }
 
         if (FeasibilityView.WhyNotStartedAgain(input.Cib, input.Change, input.Now) is { } unfenced)

@@ -5,7 +5,7 @@ namespace Ha.Api.Gate;
 /// <summary>What the author of a change has agreed to.</summary>
 internal sealed record Consents
 {
-    /// <summary>For Pacemaker's tools and the product's own steps, which have no way to ask about side effects.</summary>
+    /// <summary>For Pacemaker's tools and the product's own steps, which cannot ask about side effects.</summary>
     public static Consents SideEffects { get; } = new() { Yes = true };
 
     /// <summary>True for --yes. It accepts side effects, but never a deletion or a danger to data.</summary>

@@ -6,7 +6,7 @@ using Ha.Policy;
 
 namespace Ha.Api.Gate;
 
-/// <summary>Refuses to give an address, a device or a directory to a new resource while its holder cannot stop.</summary>
+/// <summary>Refuses to give an address, device or directory to a new resource while its holder cannot stop.</summary>
 /// <remarks>The new resource would be probed first, and would take the old one's state for its own. A pure rename is
 /// recognized as such.</remarks>
 internal static class HandoverRule

@@ -27,7 +27,8 @@ internal static class ValidityRules
     public static IEnumerable<FindingReply> MoveOfInstance(GateInput input) =>
         input.Change is CibChange.RequestMove { ResourceId: var moved }
         && input.Cib.Configuration.Resources.FirstOrDefault(top => top is Clone { IsPromotable: true }
-            && top.Id != moved && ResourceTree.Of(top).Any(part => part.Id == InstanceId.ResourceOf(moved))) is { } clone
+            && top.Id != moved && ResourceTree.Of(top).Any(part => part.Id == InstanceId.ResourceOf(moved)))
+            is { } clone
             ? Never("invalid", ExitCode.Failed, $"{moved} is part of the promotable clone {clone.Id}. To switch over, run 'ha move {clone.Id}'.")
             : [];
 
@@ -60,7 +61,8 @@ internal static class ValidityRules
         return PolicyEngine.Plan(cib, input.Now, withReasons: false).Graph.Actions
             .Select(action => (action.Task, action.ResourceId)).Concat(running)
             .FirstOrDefault(step => step.Task is OperationName.MigrateTo or OperationName.MigrateFrom
-                && CountOf(input.Applied.Cib, step.ResourceId) < CountOf(cib, step.ResourceId)) is { ResourceId: { } id }
+                && CountOf(input.Applied.Cib, step.ResourceId) < CountOf(cib, step.ResourceId))
+            is { ResourceId: { } id }
             ? Never("migrating", ExitCode.Failed, $"{id} is being migrated, and a cleanup now could leave it running on two nodes. Try again when the migration has finished.")
             : [];
     }

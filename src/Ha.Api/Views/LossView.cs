@@ -19,9 +19,10 @@ internal static class LossView
         var left = members.Select(node => cib.Status.Find(node.Name)).OfType<NodeState>()
             .Where(node => node.IsProcessUp == true && !lost.Contains(node.Name)).ToList();
         var (problem, hasQuorum) = ProblemOf(cib, members, [.. left.Select(node => node.Name)], lost, now);
+        var stopsAll = !hasQuorum && cib.Configuration.Property("no-quorum-policy") is not ("ignore" or "freeze");
         var after = left.Count == 0 ? cib : CibChanges.Apply(cib, new CibChange.StartEpoch(
-            0, [.. left.Select(node => new EpochMember(node.Name, node.Incarnation))], [.. left.Select(node => node.Name)],
-            left[0].Name, problem.Length == 0 ? [.. lost] : [], now)).Cib;
+            0, [.. left.Select(node => new EpochMember(node.Name, node.Incarnation))],
+            [.. left.Select(node => node.Name)], left[0].Name, problem.Length == 0 ? [.. lost] : [], now)).Cib;
         var (present, next) = (
             PolicyEngine.Plan(cib, now),
             PolicyEngine.Plan(after with { Status = after.Status with { HasQuorum = hasQuorum } }, now));
@@ -30,15 +31,16 @@ internal static class LossView
         [
             .. from targets in FailoverTargets.Of(cib, present).Values.DistinctBy(one => one.Set)
                let wanted = targets.Set.Members.SelectMany(one => before[one.Id]).Where(one => one.IsWanted).ToList()
-               select Of(targets, wanted, [.. wanted.SelectMany(one => planned[one.Id])], lost, problem),
+               select stopsAll ? Down(targets.Set.Tops[0].Id, problem)
+                   : Of(targets, wanted, [.. wanted.SelectMany(one => planned[one.Id])], lost, problem),
         ]);
     }
 
     private static (string Problem, bool HasQuorum) ProblemOf(
         Cib cib, List<Node> members, List<string> left, IReadOnlyList<string> lost, long now)
     {
-        var forecast = new LossForecast(
-            cib.Configuration, [.. members.Select((node, at) => new LinkNode((uint)at + 1, node.Name, node.Votes))], now);
+        var voters = members.Select((node, at) => new LinkNode((uint)at + 1, node.Name, node.Votes));
+        var forecast = new LossForecast(cib.Configuration, [.. voters], now);
         var gone = members.Select(node => node.Name).Except(left).ToList();
         foreach (var node in lost.Where(name => cib.Status.Find(name)?.IsMember == true))
         {
@@ -61,10 +63,10 @@ internal static class LossView
         string problem)
     {
         var (id, first) = (targets.Set.Tops[0].Id, before[0]);
-        ServiceLossReply Down(string why) => new(id, ServiceLossReply.Down, $"{id} would be down. {why}");
         static string Sentence(string clause) => $"{char.ToUpperInvariant(clause[0])}{clause[1..].TrimEnd('.')}.";
         var holders = first.NeedsPromotion ? first.PromotedOn : first.ActiveOn;
-        var stopped = after.Find(one => !one.Targets.Except(lost).Any() && (one.IsManaged || !holders.Except(lost).Any()));
+        var stopped = after.Find(
+            one => !one.Targets.Except(lost).Any() && (one.IsManaged || !holders.Except(lost).Any()));
         if (holders.Except(lost).ToList() is [_, ..] kept && stopped is null)
         {
             return new(id, ServiceLossReply.Stays, $"{id} would keep running on {string.Join(", ", kept)}.");
@@ -73,12 +75,13 @@ internal static class LossView
         var ready = targets.Nodes.Except(lost).ToList();
         if (problem.Length > 0 || holders.IsEmpty)
         {
-            return Down(holders.IsEmpty ? "It does not run now." : problem);
+            return Down(id, holders.IsEmpty ? "It does not run now." : problem);
         }
 
         if (ready.Count == 0 || (stopped is not null && !first.NeedsPromotion && FollowsNothing(targets.Set)))
         {
-            return Down(targets.Obstacles.Find(one => !lost.Contains(one.Node)) is { } obstacle ? Sentence(obstacle.Text)
+            var obstacle = targets.Obstacles.Find(one => !lost.Contains(one.Node));
+            return Down(id, obstacle is not null ? Sentence(obstacle.Text)
                 : stopped is { Text.Length: > 0 } ? Sentence(stopped.Text) : "No other node could take it over.");
         }
 
@@ -87,6 +90,9 @@ internal static class LossView
         var to = planned.FirstOrDefault(ready.Contains) ?? string.Join(" or ", ready);
         return new(id, ServiceLossReply.Moves, $"{id} would fail over from {string.Join(", ", holders)} to {to}.");
     }
+
+    private static ServiceLossReply Down(string id, string why) =>
+        new(id, ServiceLossReply.Down, $"{id} would be down. {why}");
 
     // A replica raises its promotion score only when the primary is gone, so no plan can place what follows it yet.
     private static bool FollowsNothing(ServiceSet set) => set.Followed.IsEmpty;

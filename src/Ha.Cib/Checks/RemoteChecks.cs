@@ -96,7 +96,7 @@ public static class RemoteChecks
     /// served can then show that it works.</summary>
     public static bool HasLostCheckers(Cib cib, ServiceEndpoint endpoint, ServiceRun run) => !endpoint.IsBalancer
         && ResourceReadiness.Of(cib.Status.Find(run.Node), endpoint.AddressResource).IsStillUnreachable
-        && !CheckersOf(cib, endpoint, run).Any();
+        && !CheckersOf(cib, endpoint, run).Any() && ThirdPartyReport.Of(cib.Status.Find(run.Node)) is not null;
 
     /// <summary>True if any node has published a failed check. It is quicker than <see cref="FailuresOf"/>.</summary>
     public static bool HasAnyFailure(Cib cib) =>
@@ -117,8 +117,9 @@ public static class RemoteChecks
             return ofCheckers;
         }
 
+        // A holder that reports no third parties will report no finding either.
         var finding = HolderFinding.Of(cib, endpoint, run);
-        if (finding is null && !endpoint.IsBalancer)
+        if (finding is null && !endpoint.IsBalancer && ThirdPartyReport.Of(cib.Status.Find(run.Node)) is not null)
         {
             return (Pending, "");
         }

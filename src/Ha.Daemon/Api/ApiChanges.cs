@@ -12,8 +12,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Ha.Daemon.Api;
 
-/// <summary>Handles the requests that change the cluster with an encoded change or a configuration file, and answers for
-/// the other routes that change it.</summary>
+/// <summary>Handles the requests that change the cluster with an encoded change or a configuration file, and answers
+/// for the other routes that change it.</summary>
 internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog log)
 {
     private const int MaxLoggedLength = 300;
@@ -172,7 +172,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
     public async Task Propose(HttpContext context, CibChange change, Consents consents)
     {
         var (reply, refusal) = await Commit(context, change, consents);
-        await (refusal is null ? ApiServer.Write(context, reply, ReplyJson.Default.ChangeReply) : Refuse(context, refusal));
+        await (refusal is null
+            ? ApiServer.Write(context, reply, ReplyJson.Default.ChangeReply) : Refuse(context, refusal));
     }
 
     /// <summary>Submits a client's change. Returns its outcome, and the refusal if it only lacks consent.</summary>
@@ -193,7 +194,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             }, null);
         }
 
-        var result = await Submission.Submit(new ChangeRequest(change, ApiServer.PrincipalOf(context), consents), cancel);
+        var result = await Submission.Submit(new(change, ApiServer.PrincipalOf(context), consents), cancel);
         if (change is CibChange.SetConfiguration or CibChange.SetProperty && result.Outcome is ChangeOutcome.Ok ok)
         {
             // The reply names the new revision or procedure, which this node may publish just after the commit.

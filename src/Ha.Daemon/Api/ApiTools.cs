@@ -116,7 +116,8 @@ internal sealed class ApiTools(INodeGateway node, ApiChanges changes, PendingAtt
     {
         var (principal, cancel) = (ApiServer.PrincipalOf(context), context.RequestAborted);
         if (step.LateRevision is { } revision
-            && await changes.Submission.Preview(new(revision, principal, step.Consents), mayAskHosts: true, cancel) is var plan
+            && await changes.Submission.Preview(new(revision, principal, step.Consents), mayAskHosts: true, cancel)
+                is var plan
             && (plan.Error ?? ChangeGate.Refusal(plan.Value!.Findings!)) is { } refusal)
         {
             return (revision, ToolOutcome.Fail.Of(refusal));

@@ -44,7 +44,8 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
     {
         var view = node.View;
         var (change, error) = Complete(view, request);
-        view = change is CibChange.SetConfiguration && visible is not null ? view with { Cib = visible(view.Cib) } : view;
+        view = change is CibChange.SetConfiguration && visible is not null
+            ? view with { Cib = visible(view.Cib) } : view;
         var input = InputOf(view, change, request, isDryRun: true);
         var findings = await Judge(input, error, mayAskHosts, cancel);
         return findings is [{ Consent: FindingReply.Never }] ? new(null, ChangeGate.Refusal(findings)) : new(
@@ -71,7 +72,8 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
                 ? await Propose(view, change, request, cancel) : new ChangeOutcome.Fail(refusal.Text);
             while (outcome is ChangeOutcome.Fail { Reason: var reason }
                 && reason.StartsWith(CibChanges.RevisionMoved, StringComparison.Ordinal)
-                && change is CibChange.SetConfiguration { ExpectedRevision: { } seen } && node.View.Cib.Revision == seen)
+                && change is CibChange.SetConfiguration { ExpectedRevision: { } seen }
+                && node.View.Cib.Revision == seen)
             {
                 // The cluster has a newer revision than this node. Wait for it to arrive.
                 await nextChange;

@@ -26,7 +26,8 @@ internal static class ChangeInspection
         Configuration present, Configuration next, NodeSettings settings, CancellationToken cancel)
     {
         var ids = Changed(present, next);
-        var ofStore = IsStoreChanged(present, next) ? OfStore(next, settings, cancel) : Task.FromResult<HostReport[]>([]);
+        var ofStore = IsStoreChanged(present, next)
+            ? OfStore(next, settings, cancel) : Task.FromResult<HostReport[]>([]);
         var found = await OfResources(next, ids, settings, cancel);
         var old = await OfResources(present, [.. found.Select(one => one.Resource)], settings, cancel);
         return [.. found.Except(old), .. await ofStore];

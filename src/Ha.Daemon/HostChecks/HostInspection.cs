@@ -24,7 +24,8 @@ internal static partial class HostInspection
         CancellationToken cancel)
     {
         var diagnostics = new DiagnosticList();
-        bool IsCloned(Primitive primitive) => ResourceIndex.PathTo(configuration, primitive.Id).Any(one => one is Clone);
+        bool IsCloned(Primitive primitive) =>
+            ResourceIndex.PathTo(configuration, primitive.Id).Any(one => one is Clone);
         var (routing, bgp) = (new RoutingDaemon(), (BgpState?)null);
         var mounted = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
             .Select(configuration.WithTemplate).Where(one => one.Agent is { Class: "ocf", Type: "Filesystem" })

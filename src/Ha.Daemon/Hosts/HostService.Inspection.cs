@@ -24,7 +24,8 @@ internal sealed partial class HostService
         var answers = await Task.WhenAll(
             from node in Witnesses.OtherNodes(next)
             select node.Name == _settings.Name ? Guarded(async () => [await InspectHere(request, cancel)])
-                : view.LinkMembers.Contains(node.Name) ? _peers.Ask([node.Name], request, cancel, ChangeInspection.Limit)
+                : view.LinkMembers.Contains(node.Name)
+                    ? _peers.Ask([node.Name], request, cancel, ChangeInspection.Limit)
                 : Task.FromResult<HostAnswer[]>([new(node.Name, HostAnswer.Unreachable)]));
         return [.. answers.SelectMany(all => all).SelectMany(ReportsIn)];
     }
@@ -56,7 +57,8 @@ internal sealed partial class HostService
         var token = limit.Token;
         try
         {
-            var found = await Task.Run(() => ChangeInspection.Of(_node.View.Cib.Configuration, next, _settings, token), token)
+            var present = _node.View.Cib.Configuration;
+            var found = await Task.Run(() => ChangeInspection.Of(present, next, _settings, token), token)
                 .WaitAsync(token);
             return Ok() with { Data = JsonSerializer.SerializeToUtf8Bytes(found, ReplyJson.Default.HostReportArray) };
         }

@@ -110,7 +110,10 @@ public sealed record RehearsalSubject
         var active = plan.Resources.ToLookup(one => one.Id);
         return this with
         {
-            Drained = [.. plan.Nodes.Where(node => node.IsStandby || !node.IsOnline).Select(node => node.Name).Intersect(Hosts)],
+            Drained =
+            [
+                .. plan.Nodes.Where(node => node.IsStandby || !node.IsOnline).Select(one => one.Name).Intersect(Hosts),
+            ],
             Placement = ValueMap<string>.Of(
                 from set in ServiceSet.AllOf(Configuration)
                 from first in active[set.Members[0].Id]

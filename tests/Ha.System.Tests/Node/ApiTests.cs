@@ -379,14 +379,13 @@ public sealed class ApiTests : IAsyncLifetime
 
     [Theory]
     [InlineData("/v1/act")]
-    [InlineData("/v1/change")]
     [InlineData("/v1/tool")]
     [InlineData("/v1/hosts")]
     public async Task A_route_without_a_dry_run_parameter_refuses_it(string route)
     {
         using var reply = await _http.PostAsync($"{route}?dryRun=true", new StringContent("[\"pause\"]"));
         Assert.Equal(HttpStatusCode.BadRequest, reply.StatusCode);
-        Assert.Contains("accepts no query parameters", await reply.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("'dryRun' is unknown", (await ErrorOf(reply)).Text, StringComparison.Ordinal);
         Assert.Empty(_node.Proposed);
     }
 

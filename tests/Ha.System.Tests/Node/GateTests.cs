@@ -42,7 +42,8 @@ public sealed class GateTests : IAsyncLifetime
 
     private TestNode _node = null!;
 
-    public static IEnumerable<object[]> Cases => from way in s_ways from name in s_examples.Keys select new[] { way, name };
+    public static IEnumerable<object[]> Cases =>
+        from way in s_ways from name in s_examples.Keys select new[] { way, name };
 
     public async Task InitializeAsync() => _node = await TestNode.Start();
 

@@ -134,7 +134,7 @@ public sealed class SafeApplyTests : IAsyncLifetime
         Assert.Equal((0, WithC, ""), await Run("config", "show"));
         Assert.Equal(TestNode.Configuration, (await Run("config", "show", "1")).Out);
 
-        var (_, output, error) = await Run("rollback", "1");
+        var (_, output, error) = await Run("rollback", "1", "--remove", "c");
         Assert.Matches("(?m)^- resources.c ", output);
         Assert.Contains("out of date", error, StringComparison.Ordinal);
         Assert.Contains("undoes changes of revision 3", (await Run("apply", path, "--dry-run")).Error, StringComparison.Ordinal);
@@ -145,7 +145,8 @@ public sealed class SafeApplyTests : IAsyncLifetime
     [Theory]
     [InlineData("no", "", ExitCode.Refused)]
     [InlineData("yes", "", ExitCode.Ok)]
-    [InlineData("no", "--yes", ExitCode.Ok)]
+    [InlineData("no", "--yes", ExitCode.Refused)]
+    [InlineData("no", "--yes --remove a", ExitCode.Ok)]
     public async Task A_terminal_is_asked_before_a_resource_is_stopped_or_deleted(
         string answer, string flag, int expected)
     {

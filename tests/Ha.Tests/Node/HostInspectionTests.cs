@@ -125,10 +125,14 @@ public sealed class HostInspectionTests
     }
 
     [Theory]
-    [InlineData("ext4", "is in a clone")]
-    [InlineData("nfs", null)]
-    public Task A_local_file_system_must_not_be_cloned(string type, string? expected) =>
-        AssertFinds(expected, $"{Files}\nresources.r.params.fstype = {type}\nclones.c.of = r");
+    [InlineData("ext4", true)]
+    [InlineData("nfs", false)]
+    public void A_local_file_system_must_not_be_cloned(string type, bool isFound)
+    {
+        var file = ClusterFileReader.ReadText(
+            $"cluster.name = x\nnodes.n1.id = 1\n{Files}\nresources.r.params.fstype = {type}\nclones.c.of = r");
+        Assert.Equal(isFound, file.Diagnostics.Any(one => one.Code == "HA2265"));
+    }
 
     [Theory]
     [InlineData("srv-data.mount", Files)]

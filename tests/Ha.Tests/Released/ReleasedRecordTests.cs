@@ -31,9 +31,9 @@ public sealed class ReleasedRecordTests
         Assert.Equal(s_recorded.Text("cib.xml"), CibXmlWriter.Write(cib).TrimEnd());
         Assert.Equal(s_recorded.Text("cluster.conf"), cib.SourceText.TrimEnd());
 
-        // The recorded times are those of n1.
-        var plan = PolicyEngine.Plan(cib, RecordedAt);
-        s_recorded.AssertSame("status.json", StatusView.Of(node.View, plan, RecordedAt), "sinceSeconds");
+        // The recorded times are those of n1. The next transition adds default monitors, which that release lacked.
+        var status = StatusView.Of(node.View, PolicyEngine.Plan(cib, RecordedAt), RecordedAt);
+        s_recorded.AssertSame("status.json", status, "sinceSeconds", "transition");
         s_recorded.AssertSame("fencing.json", FenceView.History(node.View.Cib, HealthRules.FencingOf(node.View), null));
         var events = await new EventFilter(null, null, null, null, null).Find(node, 0, default);
         s_recorded.AssertSame("events.json", events, "at");

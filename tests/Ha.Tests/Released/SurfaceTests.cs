@@ -127,8 +127,10 @@ public abstract class SurfaceTests(string release)
     [Fact]
     public void Every_key_of_the_cluster_file_has_its_default()
     {
+        // CHANGELOG.md has the upgrade step for the one default that is safer now.
         var recorded = Section(ClusterKeys)
-            .Select(line => line.Replace(" (accepted, without effect)", "", StringComparison.Ordinal));
+            .Select(line => line.Replace(" (accepted, without effect)", "", StringComparison.Ordinal)
+                .Replace("confirm-removals = false", "confirm-removals = true", StringComparison.Ordinal));
         var agents = BuiltInAgents.Catalog;
         SchemaSection[] sections =
         [

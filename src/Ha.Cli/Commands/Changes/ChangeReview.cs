@@ -84,7 +84,9 @@ internal sealed record ChangeReview(
             : new(
                 Consents with
                 {
-                    NamesRemovals = true, Plan = plan.Plan, Accepted = [.. Consents.Accepted, .. open.Select(one => one.Code)],
+                    NamesRemovals = true,
+                    Plan = plan.Plan,
+                    Accepted = [.. Consents.Accepted, .. open.Select(one => one.Code)],
                 },
                 null);
     }
@@ -96,8 +98,9 @@ internal sealed record ChangeReview(
         while (true)
         {
             var result = await Client.Preview(Change, Consents, cancel);
-            if (Call.Interactive || TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds
-                || result.Value?.Findings!.Where(one => one.Refuses).ToList() is not [{ Code: SideEffectRules.FencesCode }, ..])
+            var isLate = TimeProvider.System.GetElapsedTime(began).TotalSeconds >= PolicyEngine.DaemonGraceSeconds;
+            var refusal = result.Value?.Findings!.FirstOrDefault(one => one.Refuses);
+            if (Call.Interactive || isLate || refusal?.Code != SideEffectRules.FencesCode)
             {
                 return result;
             }

@@ -98,7 +98,11 @@ internal static class ChangeRun
         var (consents, refusal) = await review.Approve(cancel);
         var sent = consents is null ? new(null, refusal) : await review.Client.Submit(review.Change, cancel, consents);
         return sent.Value is { Outcome: not "ok" } reply
-            ? new(null, new ErrorReply { Code = reply.Code ?? ExitCodeOfFailure(state, review.Change, reply), Text = reply.Text })
+            ? new(null, new ErrorReply
+            {
+                Code = reply.Code ?? ExitCodeOfFailure(state, review.Change, reply),
+                Text = reply.Text,
+            })
             : sent;
     }
 

@@ -242,8 +242,9 @@ internal static class FileCommands
     }
 
     // Reads the file with the nodes of this host's cluster, or alone if there is none.
-    private static ClusterFileInput Read(Invocation call, string path, string[]? allow, Cib? cib) => ClusterFileInput.Read(
-        path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
+    private static ClusterFileInput Read(Invocation call, string path, string[]? allow, Cib? cib) =>
+        ClusterFileInput.Read(
+            path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
 
     // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.
     private static Configuration Completed(Configuration committed, Configuration file) =>

@@ -3,8 +3,8 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
-/// <summary>A list of built-in agents (class <c>ha</c>). Ha.Daemon creates the list and passes it to the code that needs
-/// it, so that no other project depends on the individual agents.</summary>
+/// <summary>A list of built-in agents (class <c>ha</c>). Ha.Daemon creates the list and passes it to the code that
+/// needs it, so that no other project depends on the individual agents.</summary>
 /// <param name="All">The agents.</param>
 public sealed record AgentCatalog(IReadOnlyList<BuiltInAgent> All)
 {
