@@ -5,6 +5,7 @@ using Ha.Cli.Commands.Access;
 using Ha.Cli.Commands.Service;
 using Ha.Daemon.Alerts;
 using Ha.Health.Alerts;
+using Ha.Hocon;
 using Ha.InformationBase.Model;
 
 namespace Ha.Cli.Commands.Agents;
@@ -71,7 +72,7 @@ internal static class AlertCommands
             var answer = await receiver.Send(
                 AlertNotification.Of(alert, recipient, new AlertEntry(0, happened, now, now.ToUnixTimeSeconds()), cib),
                 cancel);
-            return new AlertTestResultReply(alert.Id, recipient, answer.Error);
+            return new AlertTestResultReply(alert.Id, EmbeddedSecrets.HostOnly(recipient), answer.Error);
         }));
         return new AlertTestReply { From = node, Results = await Task.WhenAll(calls) };
     }
