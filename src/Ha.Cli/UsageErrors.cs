@@ -33,7 +33,7 @@ internal static class UsageErrors
         if (lines.Count == 0)
         {
             lines.AddRange(parsed.Errors.Select(error => error.SymbolResult is { Tokens.Count: > 0 } or OptionResult
-                ? Text(error.Message.Replace("\n\t", " ", StringComparison.Ordinal))
+                ? Text(OfNumber(error) ?? error.Message.Replace("\n\t", " ", StringComparison.Ordinal))
                 : Missing(command, error)));
         }
 
@@ -49,6 +49,26 @@ internal static class UsageErrors
         var name = NameOf(command);
         var rest = command.Subcommands.Count > 0 ? ["COMMAND"] : arguments;
         return string.Join(' ', rest.Prepend(name).Append("[options]"));
+    }
+
+    // The library's message names a .NET type.
+    private static string? OfNumber(ParseError error)
+    {
+        var (name, type) = error.SymbolResult switch
+        {
+            OptionResult { Option: var option } => (option.Name, option.ValueType),
+            ArgumentResult { Argument: var argument } => (argument.Name.ToUpperInvariant(), argument.ValueType),
+            _ => ("", typeof(string)),
+        };
+        var wanted = Type.GetTypeCode(Nullable.GetUnderlyingType(type) ?? type) switch
+        {
+            TypeCode.UInt16 => "a port from 1 to 65535",
+            >= TypeCode.SByte and <= TypeCode.UInt64 => "a whole number",
+            TypeCode.Double => "a number",
+            _ => null,
+        };
+        return wanted is not null && error.Message.Contains(type.ToString(), StringComparison.Ordinal)
+            && error.SymbolResult!.Tokens is [var token, ..] ? $"{name} must be {wanted}, not '{token.Value}'." : null;
     }
 
     // Detects an unknown option that the parser accepted as a positional argument.

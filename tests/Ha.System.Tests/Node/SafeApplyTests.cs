@@ -164,6 +164,12 @@ public sealed class SafeApplyTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("init service --port 80800", "--port must be a port from 1 to 65535, not '80800'.")]
+    [InlineData("apply a.conf --expect-rev new", "--expect-rev must be a whole number, not 'new'.")]
+    public async Task A_wrong_number_is_explained(string words, string expected) =>
+        Assert.Contains(expected, (await Run(words.Split(' '))).Error, StringComparison.Ordinal);
+
     [Fact]
     public async Task A_terminal_is_not_asked_about_an_addition()
     {
