@@ -49,10 +49,10 @@ internal static class IncidentView
             .Where(one => !one.WasFalseAlarm).Select(one => one.ToReply())];
     }
 
-    // The cluster ran on without such a node, so that loss is not the cause of the starts after the restart.
+    // The cluster ran on after it had noticed such a loss, so that is not the cause of the starts after the restart.
     private static void ForgetOutlived(Dictionary<string, List<TimedEvent>> losses, DateTimeOffset restartedAt) =>
-        losses.Keys
-            .Where(node => losses[node].Exists(one => one.Event.Code == EventCodes.NodeLost && one.At < restartedAt))
+        losses.Keys.Where(node => losses[node].Exists(
+                one => one.Event.Code is EventCodes.NodeLost or EventCodes.NodeRebooted && one.At < restartedAt))
             .ToList().ForEach(node => losses.Remove(node));
 
     // Dates each service's first incident after a blackout from the start of that blackout. Both lists are sorted by
@@ -86,7 +86,12 @@ internal static class IncidentView
             return;
         }
 
-        losses.TryAdd(node, []);
+        // A node reports its reboot after it has joined, so that loss is over, and a later event begins another.
+        if (losses.GetValueOrDefault(node) is null or [.., { Event.Code: EventCodes.NodeRebooted }])
+        {
+            losses[node] = [];
+        }
+
         losses[node].Add(one);
         foreach (var incident in open.Where(incident => incident.IsDownAt(one.At)))
         {

@@ -36,6 +36,8 @@ public sealed class IncidentViewTests
     [InlineData(Return + ", 1 node-last-seen n2, 9 node-rebooted n2, 9 node-joined n2", "www 1: detection+0 start+1 served+0")]
     [InlineData(Return + ", 70 node-lost n1, 70 node-fenced n1, 80 node-last-seen n2", "www 12: last-seen+0 detection+11 start+1 served+0")]
     [InlineData("70 node-lost n1, 80 resource-stopped n2 web, 90 cluster-restarted -, 92 resource-started n2 web", "")]
+    [InlineData(Return + ", 5 node-rebooted n1, 80 node-last-seen n2", "www 12: last-seen+0 detection+11 start+1 served+0")]
+    [InlineData("1 node-rebooted n2, " + Failover + ", 12 resource-started n1 web", "www 4: detection+0 fencing+3 start+1 served+0")]
     [InlineData("90 node-lost n1, 90 cluster-restarted -, 92 resource-started n2 web", "www 2: detection+0 start+2 served+0")]
     [InlineData(
         Return + ", 5 node-last-seen n1, 50 resource-down n1 web CRITICAL:, 102 resource-down n1 web RESOLVED:, 110 operation-failed n1 web",
