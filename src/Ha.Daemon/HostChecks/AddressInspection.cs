@@ -24,8 +24,17 @@ internal static class AddressInspection
 
     /// <summary>Warns about an address for which <c>ha:vip</c> would find no interface.</summary>
     public static IEnumerable<HostFinding> OfSubnet(IPAddress address, IEnumerable<IPNetwork> subnets) =>
-        subnets.Any(one => one.Contains(address)) ? []
-            : [new HostFinding("HA2198", $"no interface is in the subnet of {address}, so the virtual IP cannot start on this host", "correct the address, or name the network interface in the parameter nic")];
+        subnets.Where(one => one.Contains(address) && !IPAddress.IsLoopback(address)).ToList() switch
+        {
+            [] => [new("HA2198", $"no interface is in the subnet of {address}, so the virtual IP cannot start on this host", "correct the address, or name the network interface in the parameter nic")],
+            var found when found.TrueForAll(one => VipChecks.IsBroadcast(address, one.PrefixLength)) =>
+                [new("HA2198", $"{address} is the broadcast address of {found[0]}, so the virtual IP cannot start on this host", "use an unused unicast address")],
+            _ => [],
+        };
+
+    /// <summary>Warns about a configured interface that the host lacks.</summary>
+    public static IEnumerable<HostFinding> OfInterface(string nic) => Netlink.IndexOf(nic) > 0 ? []
+        : [new("HA2198", $"there is no network interface '{nic}', so the virtual IP cannot start on this host", "write a name that 'ip link' shows, or remove the parameter nic")];
 
     /// <summary>Warns about what this host lacks for a provider's address. It does not contact the provider.</summary>
     /// <param name="vip">Null if the parameters are invalid, which the check of the file reports.</param>

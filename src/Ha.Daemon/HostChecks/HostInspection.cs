@@ -48,8 +48,9 @@ internal static partial class HostInspection
                         AddressInspection.Subnets()),
                 { Class: "ha", Type: "vip" } when VirtualAddresses.HasProvider(primitive) =>
                     AddressInspection.OfProvider(VipParameters.Read(parameters).Parameters, host),
-                { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { Nic: null } vip =>
-                    AddressInspection.OfSubnet(vip.Address, AddressInspection.Subnets())
+                { Class: "ha", Type: "vip" } when VipParameters.Read(parameters).Parameters is { } vip =>
+                    (vip.Nic is { } nic ? AddressInspection.OfInterface(nic)
+                        : AddressInspection.OfSubnet(vip.Address, AddressInspection.Subnets()))
                         .Concat(AddressInspection.OfCloud(configuration, host)),
                 { Class: "ha", Type: "vip" or "virtual-router" } or { Class: "ocf", Type: "IPaddr2" or "IPaddr" } =>
                     AddressInspection.OfCloud(configuration, host),

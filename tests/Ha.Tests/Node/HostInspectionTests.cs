@@ -1,3 +1,4 @@
+using System.Net;
 using Ha.Daemon.HostChecks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -186,6 +187,25 @@ public sealed class HostInspectionTests
         _host.Files["corosync.conf"] = text;
         Assert.Equal(fix, string.Concat(HostInspection.OfNodeName("corosync.conf", "d1", _host).Select(one => one.Fix)));
     }
+
+    [Theory]
+    [InlineData("192.0.2.7", null)]
+    [InlineData("192.0.2.255", "broadcast address of 192.0.2.0/24")]
+    [InlineData("198.51.100.7", "no interface is in the subnet")]
+    [InlineData("127.0.0.1", "no interface is in the subnet")]
+    public void A_virtual_IP_needs_a_place_in_a_subnet(string address, string? expected)
+    {
+        var found = AddressInspection.OfSubnet(
+            AddressText.Parse(address)!, [IPNetwork.Parse("192.0.2.0/24"), IPNetwork.Parse("127.0.0.0/8")]).ToList();
+        Assert.Equal(expected is null ? 0 : 1, found.Count);
+        Assert.All(found, one => Assert.Contains(expected!, one.Text, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("lo", null)]
+    [InlineData("eht0", "there is no network interface 'eht0'")]
+    public Task A_virtual_IP_needs_its_interface(string nic, string? expected) =>
+        AssertFinds(expected, $$"""resources.r { agent = "ha:vip", params { ip = "192.0.2.7/24", nic = {{nic}} } }""");
 
     private async Task AssertFinds(string? expected, string resources)
     {
