@@ -15,7 +15,8 @@ LABEL = {"board": "fence_ipmilan", "redfish": "fence_redfish", "strip": "fence_a
 
 def configuration(hosts, levels, disk):
     """A cluster file with the devices of these levels for each host."""
-    lines = ["cluster { name = lab, properties { no-quorum-policy = stop, fencing-enabled = true } }", "nodes {"]
+    lines = ["cluster { name = lab, properties { no-quorum-policy = stop, fencing-enabled = true } }"]
+    lines += ["cluster.properties.confirm-removals = false", "nodes {"]
     lines += [f"  {host} {{ id = {host[1:]}, addresses = [10.77.0.1{host[1:]}] }}" for host in hosts]
     lines += ["}", "fencing {"]
     for host in hosts:

@@ -227,7 +227,7 @@ constraints {
 }
 """
 NODES = "nodes { " + ", ".join(f"n{number} {{ id = {number}, addresses = [10.77.0.1{number}] }}" for number in "123") + " }\n"
-HEAD = ("cluster { name = pg, properties { no-quorum-policy = stop, fencing-enabled = true } }\n" + NODES
+HEAD = ("cluster { name = pg, properties { no-quorum-policy = stop, fencing-enabled = true, confirm-removals = false } }\n" + NODES
         + "rsc-defaults { migration-threshold = 5, failure-timeout = 10m, resource-stickiness = 10 }\n"
         + "fencing { power { agent = fence_lab, targets = [n1, n2, n3] } }\n")
 VIP = (f'  vip {{ agent = "ocf:heartbeat:IPaddr2", params {{ ip = {ADDRESS}, cidr_netmask = 24, nic = eth0 }}, '

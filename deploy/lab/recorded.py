@@ -115,6 +115,7 @@ class RecordedHa(Recorded):
     def apply(self, cluster: Cluster) -> None:
         # Pacemaker has no back-off after repeated failures.
         lines = ["cluster { name = lab, properties { fencing-enabled = false } }", "rsc-defaults.flapping-window = 0"]
+        lines.append("cluster.properties.confirm-removals = false")
         lines += [f"nodes.{node}.id = {node[1:]}" for node in NODES]
         for unit in cluster.units:
             for member in unit.members:

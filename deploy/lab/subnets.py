@@ -29,7 +29,7 @@ for _ in range(40):
         print("nobody")
         break
 """
-BASE = """cluster { name = sites, properties.fencing-action = off }
+BASE = """cluster { name = sites, properties { fencing-action = off, confirm-removals = false } }
 fencing.power { agent = fence_lab, targets = [n1, n2, n3] }
 rsc-defaults.resource-stickiness = 100
 """

@@ -23,7 +23,7 @@ EOT
 
 remove() {
   sed -i '/^resources/,$d' /etc/ha/cluster.conf
-  ha apply --remove "$1" --yes --wait=200s
+  ha apply --remove "$1" --remove vip --yes --wait=200s
 }
 
 # Runs an SQL statement or a Redis command through the virtual IP.

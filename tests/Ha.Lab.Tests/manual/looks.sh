@@ -27,10 +27,13 @@ example() {
     "/usr/share/doc/ha/hocon/examples/$1.conf" > /etc/ha/cluster.conf
 }
 
+# Prints the options that allow the next configuration to delete any of the present resources.
+removals() { ha config export | sed -n 's/.*<primitive id="\([^"]*\)".*/--remove=\1/p'; }
+
 # The cluster runs nothing any more, for the next page.
 empty() {
   sed '/^resources/,$d' /etc/ha/cluster.conf > empty.conf
-  ha apply empty.conf --remove db --yes --wait=120s
+  ha apply empty.conf $(removals) --yes --wait=120s
 }
 
 # The node with a database's address.
