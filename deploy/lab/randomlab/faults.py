@@ -106,8 +106,9 @@ def blackout(scene: Scene, hosts: list[str], seconds: int) -> None:
 def reboot(scene: Scene, hosts: list[str], _: int) -> None:
     """The host shuts down cleanly, and boots again."""
     host, pid = hosts[0], scene.stage.init(hosts[0])
-    # systemd may end the command before it has answered, so its result says nothing.
-    scene.run(host, "systemctl start --no-block --job-mode=replace-irreversibly poweroff.target")
+    # systemd may end the command before it has answered, so its exit status says nothing.
+    output = scene.run(host, "systemctl start --no-block --job-mode=replace-irreversibly poweroff.target")[1]
+    require("Failed to connect to" not in output, f"{host} is still booting")
     require(scene.until(lambda: scene.stage.init(host) != pid), f"{host} still runs")
     scene.stage.power_on(host)
 
