@@ -58,7 +58,7 @@ public sealed class RealDaemonTests(Browser browser)
 
         await page.Editor().FillAsync(Configuration + "\nresources.x.agent = \"ha:vipp\"");
         await page.PreviewFile();
-        await Expect(preview).ToContainTextAsync(new Regex("cluster.conf:7:.*ha:vipp"));
+        await Expect(preview).ToContainTextAsync(new Regex("cluster.conf:8:13: on page.*ha:vipp"));
 
         await page.Editor().FillAsync(Configuration.Replace("ocf:lab:app", "ocf:lab:ap", StringComparison.Ordinal));
         await page.PreviewFile();
