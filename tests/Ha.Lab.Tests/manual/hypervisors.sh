@@ -26,5 +26,6 @@ EOT
 # Writes and applies a configuration with the given fence agent and options.
 init_with() {
   ha init service --unit nginx --http / --address 10.88.0.50 --fence "$@"
-  ha apply $(removals) --yes --wait=120s
+  mapfile -t named < <(removals)
+  ha apply "${named[@]}" --yes --wait=120s
 }

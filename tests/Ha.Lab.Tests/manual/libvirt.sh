@@ -118,7 +118,8 @@ init_with() {
 # An emulated agent needs many seconds to start, and a guest can stall for half a minute on a busy machine.
 apply_slowly() {
   printf '%s\n' 'op-defaults.timeout = 120s' 'cluster.properties.fencing-timeout = 180s' >> /etc/ha/cluster.conf
-  ha apply $(removals) --yes --wait=600s
+  mapfile -t named < <(removals)
+  ha apply "${named[@]}" --yes --wait=600s
 }
 
 # Gives each node a level for each hypervisor, as fencing.md says for guests that migrate.
