@@ -1,10 +1,8 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Api.Replies;
-using Ha.Daemon.Events;
 using Ha.Daemon.Hosting;
 using Microsoft.AspNetCore.Http;
 
@@ -14,10 +12,6 @@ namespace Ha.Daemon.Api;
 /// process. Only one runs at a time, and the last report is kept.</summary>
 internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 {
-    /// <summary>The environment variable that the daemon sets when it runs <c>ha rehearse</c> as a child process. The
-    /// child then exits when its stdin closes, so it cannot outlive the daemon, even if the daemon crashes.</summary>
-    public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
-
     private const int MaxRuns = 1000;
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(30);
 
@@ -98,24 +92,17 @@ internal sealed class ApiRehearsal(INodeGateway node, ApiChanges changes)
 
     private static async Task<(RehearsalReply? Report, string Trouble)> Rehearse(string file, int runs, string socket)
     {
-        var start = BackgroundProcess.Of(["rehearse", file, "--json", "--from-cluster", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)]);
-        start.Environment[ExitOnEofVariable] = "1";
-        using var process = Process.Start(start)!;
-        HistoryProcess.ResetOomScore(process.Id);
+        string[] words = ["rehearse", file, "--json", "--from-cluster", "--socket", socket, "--runs", runs.ToString(CultureInfo.InvariantCulture)];
         using var limit = new CancellationTokenSource(s_timeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(limit.Token);
-            var error = process.StandardError.ReadToEndAsync(limit.Token);
-            await process.WaitForExitAsync(limit.Token);
-            var json = await output;
-            return process.ExitCode == ExitCode.Ok && json.Length > 0
+            var (code, json, error) = await BackgroundProcess.Run(words, input: null, limit.Token);
+            return code == ExitCode.Ok && json.Length > 0
                 ? (JsonSerializer.Deserialize(json, ReplyJson.Default.RehearsalReply), "")
-                : (null, ErrorMessageOf(json, await error, process.ExitCode));
+                : (null, ErrorMessageOf(json, error, code));
         }
         catch (OperationCanceledException)
         {
-            process.Kill();
             return (null, $"the failure simulation ('ha rehearse') did not finish within {s_timeout.TotalMinutes:0} minutes");
         }
     }

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using Ha.Api;
 using Ha.Daemon.Hosting;
@@ -33,12 +32,12 @@ internal static class HistoryProcess
         ];
         try
         {
-            using var process = Process.Start(BackgroundProcess.Of(words))!;
-            ResetOomScore(process.Id);
-            // Pass the password on stdin, because a process's arguments are visible to all users.
-            process.StandardInput.Write(job.Password);
-            process.StandardInput.Close();
-            return Wait(process, cancel);
+            // A child that is still writing when the daemon exits may finish.
+            return Write(words, job.Password).WaitAsync(cancel).GetAwaiter().GetResult();
+        }
+        catch (OperationCanceledException)
+        {
+            return new HistoryWriteResult("the write was interrupted because the ha daemon is exiting, so the latest events may be missing from the history", "");
         }
         catch (Exception e) when (e is Win32Exception or IOException)
         {
@@ -76,41 +75,18 @@ internal static class HistoryProcess
         return result.Trouble.Length == 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 
-    private static HistoryWriteResult Wait(Process process, CancellationToken cancel)
+    private static async Task<HistoryWriteResult> Write(string[] words, string? password)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_timeout);
+        using var limit = new CancellationTokenSource(s_timeout);
         try
         {
-            var note = process.StandardOutput.ReadToEndAsync(limit.Token);
-            var errorText = process.StandardError.ReadToEndAsync(limit.Token);
-            process.WaitForExitAsync(limit.Token).GetAwaiter().GetResult();
-            return new HistoryWriteResult(
-                process.ExitCode == 0 ? "" : ErrorMessageOf(errorText.GetAwaiter().GetResult(), process.ExitCode),
-                note.GetAwaiter().GetResult().Trim());
-        }
-        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
-        {
-            return new HistoryWriteResult("the write was interrupted because the ha daemon is exiting, so the latest events may be missing from the history", "");
+            // Pass the password on stdin, because a process's arguments are visible to all users.
+            var (code, note, error) = await BackgroundProcess.Run(words, password ?? "", limit.Token);
+            return new HistoryWriteResult(code == 0 ? "" : ErrorMessageOf(error, code), note.Trim());
         }
         catch (OperationCanceledException)
         {
-            process.Kill();
             return new HistoryWriteResult($"the process that saves the event history did not finish within {s_timeout.TotalMinutes:0} minutes", "");
-        }
-    }
-
-    /// <summary>Resets a child's oom_score_adj, so that it does not inherit the daemon's protection from the OOM
-    /// killer.</summary>
-    public static void ResetOomScore(int process)
-    {
-        try
-        {
-            File.WriteAllText($"/proc/{process}/oom_score_adj", "0");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The child has already exited.
         }
     }
 

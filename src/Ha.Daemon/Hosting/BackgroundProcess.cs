@@ -1,13 +1,18 @@
 using System.Diagnostics;
+using Ha.Resources.Linux;
 
 namespace Ha.Daemon.Hosting;
 
-/// <summary>Starts <c>ha</c> as a low-priority child process, for work that must not slow down the daemon.</summary>
+/// <summary>Runs <c>ha</c> as a low-priority child process, for work that must not slow down the daemon.</summary>
 internal static class BackgroundProcess
 {
-    /// <summary>Returns the start settings for the given arguments: nice 19, with all standard streams
-    /// redirected.</summary>
-    public static ProcessStartInfo Of(IEnumerable<string> words)
+    /// <summary>Tells the child to exit when its standard input ends, so that it cannot outlive the daemon.</summary>
+    public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
+
+    /// <summary>Runs the child to its end, or kills it when the token is canceled.</summary>
+    /// <param name="input">Its standard input. With null, that stays open for as long as the daemon runs.</param>
+    public static async Task<(int Code, string Output, string Error)> Run(
+        IEnumerable<string> words, string? input, CancellationToken kill)
     {
         var start = new ProcessStartInfo("/usr/bin/nice", ["-n", "19", Path.Combine(AppContext.BaseDirectory, "ha"), .. words])
         {
@@ -20,6 +25,30 @@ internal static class BackgroundProcess
         start.Environment["DOTNET_PROCESSOR_COUNT"] = "1";
         // The daemon's unit tunes the JIT for a mostly idle process, which does not suit this work.
         start.Environment.Remove("DOTNET_TC_CallCounting");
-        return start;
+        if (input is null)
+        {
+            start.Environment[ExitOnEofVariable] = "1";
+        }
+
+        using var process = Process.Start(start)!;
+        try
+        {
+            // The child must not inherit the daemon's protection from the OOM killer.
+            _ = KernelFile.TryWrite($"/proc/{process.Id}/oom_score_adj", "0");
+            if (input is not null)
+            {
+                await process.StandardInput.WriteAsync(input);
+                process.StandardInput.Close();
+            }
+
+            var (output, error) = await process.ReadAllTextAsync(kill);
+            await process.WaitForExitAsync(kill);
+            return (process.ExitCode, output, error);
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill();
+            throw;
+        }
     }
 }

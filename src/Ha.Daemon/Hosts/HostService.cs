@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -238,12 +237,10 @@ internal sealed partial class HostService : IDisposable
         try
         {
             string[] times = range is [var from, var to] ? [$"--from={from}", $"--to={to}"] : [];
-            using var process = Process.Start(BackgroundProcess.Of(
-                ["report", path, "--local", "--quiet", "--socket", _settings.Socket, .. times.Where(word => word[^1] != '=')]))!;
-            await using var kill = cancel.Register(process.Kill);
-            var errors = await process.StandardError.ReadToEndAsync(cancel);
-            await process.WaitForExitAsync(cancel);
-            return process.ExitCode != 0 ? Failed(errors.Trim())
+            var (code, _, errors) = await BackgroundProcess.Run(
+                ["report", path, "--local", "--quiet", "--socket", _settings.Socket, .. times.Where(word => word[^1] != '=')],
+                input: "", cancel);
+            return code != 0 ? Failed(errors.Trim())
                 : new FileInfo(path).Length > MaxReportBytes ? Failed("The support bundle is too large to transfer between nodes. A shorter time range (--from and --to) makes it smaller.")
                 : Ok() with { Data = await File.ReadAllBytesAsync(path, cancel) };
         }

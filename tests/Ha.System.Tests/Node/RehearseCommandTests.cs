@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Ha.Api;
 using Ha.Cli.Commands.Simulation;
-using Ha.Daemon.Api;
+using Ha.Daemon.Hosting;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;
@@ -62,7 +62,7 @@ public sealed class RehearseCommandTests : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        start.Environment[ApiRehearsal.ExitOnEofVariable] = "1";
+        start.Environment[BackgroundProcess.ExitOnEofVariable] = "1";
         using var process = Process.Start(start)!;
         process.StandardInput.Close();
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));

@@ -122,11 +122,7 @@ internal static class WebCommand
 
         try
         {
-            using var opener = Process.Start(new ProcessStartInfo("xdg-open", [address])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            });
+            _ = Process.StartAndForget("xdg-open", [address]);
         }
         catch (Win32Exception)
         {

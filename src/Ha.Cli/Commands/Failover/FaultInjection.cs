@@ -28,11 +28,11 @@ internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then
         }
 
         call.Note($"Running: {Run}");
-        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", $"exec >&2\n{Run}"]))!;
-        await process.WaitForExitAsync(CancellationToken.None);
-        if (process.ExitCode != 0)
+        var status = await Process.RunAsync(
+            "/bin/sh", ["-c", $"exec >&2\n{Run}"], silent: false, CancellationToken.None);
+        if (status.ExitCode != 0)
         {
-            call.Note($"The command given with --run failed with exit status {process.ExitCode}. The test continues, but the command may not have caused a failover.");
+            call.Note($"The command given with --run failed with exit status {status.ExitCode}. The test continues, but the command may not have caused a failover.");
         }
 
         if (Then is { } rest)
@@ -40,6 +40,6 @@ internal sealed record FaultInjection(string Run, TimeSpan After, TimeSpan? Then
             test.CancelAfter(rest);
         }
 
-        return process.ExitCode;
+        return status.ExitCode;
     }
 }

@@ -74,10 +74,9 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
     {
         try
         {
-            using var process = Process.Start(program[0], program[1..]);
-            await process.WaitForExitAsync(CancellationToken.None);
-            return process.ExitCode == 0 || process.ExitCode == alsoOk ? null
-                : $"{Path.GetFileName(program[0])} exited with status {process.ExitCode}";
+            var end = await Process.RunAsync(program[0], program[1..]);
+            return end.ExitCode == 0 || end.ExitCode == alsoOk ? null
+                : $"{Path.GetFileName(program[0])} exited with status {end.ExitCode}";
         }
         catch (Win32Exception e)
         {

@@ -226,23 +226,13 @@ internal static partial class ReportCommand
         limit.CancelAfter(s_commandTimeout);
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(words[0], words[1..])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
-            try
-            {
-                var errors = process.StandardError.ReadToEndAsync(limit.Token);
-                var text = await process.StandardOutput.ReadToEndAsync(limit.Token);
-                text += await errors;
-                return text.Length > MaxOutputBytes ? text[^MaxOutputBytes..] : text;
-            }
-            catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-            {
-                process.Kill();
-                return $"{words[0]} timed out after {s_commandTimeout.TotalSeconds} s, so none of its output is included\n";
-            }
+            var output = await Process.RunAndCaptureTextAsync(words[0], words[1..], limit.Token);
+            var text = output.StandardOutput + output.StandardError;
+            return text.Length > MaxOutputBytes ? text[^MaxOutputBytes..] : text;
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            return $"{words[0]} timed out after {s_commandTimeout.TotalSeconds} s, so none of its output is included\n";
         }
         catch (Win32Exception e)
         {

@@ -3,7 +3,7 @@ using Ha.Api;
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.Cli.Text;
-using Ha.Daemon.Api;
+using Ha.Daemon.Hosting;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
@@ -124,7 +124,7 @@ internal static class RehearseCommand
             return call.Fail(ExitCode.Usage, "--detection-time must be from 100ms to 10m.");
         }
 
-        if (Environment.GetEnvironmentVariable(ApiRehearsal.ExitOnEofVariable) == "1")
+        if (Environment.GetEnvironmentVariable(BackgroundProcess.ExitOnEofVariable) == "1")
         {
             new Thread(() =>
             {
