@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Ha.Hocon;
 
@@ -90,31 +91,16 @@ public sealed record HoconDocument(HoconValue? Root, IReadOnlyList<Diagnostic> D
             return null;
         }
 
-        if (BomText.Utf16(bytes) is { } utf16Text)
+        var text = BomText.Of(bytes);
+        if (text.IndexOf(BomText.Invalid, StringComparison.Ordinal) is var at && (at < 0 || Utf8.IsValid(bytes)))
         {
-            return utf16Text;
+            return text;
         }
 
-        try
-        {
-            return new UTF8Encoding(false, throwOnInvalidBytes: true).GetString(bytes);
-        }
-        catch (DecoderFallbackException e)
-        {
-            // The bytes before the invalid one are valid UTF-8, so the column can be found by counting their code
-            // points.
-            var before = bytes.AsSpan(0, Math.Clamp(e.Index, 0, bytes.Length));
-            var line = before.Count((byte)'\n') + 1;
-            var inLine = before[(before.LastIndexOf((byte)'\n') + 1)..];
-            var column = 1;
-            foreach (var one in inLine)
-            {
-                column += (one & 0xC0) == 0x80 ? 0 : 1;
-            }
-
-            diagnostics.Error(
-                "HA1302", new Position(file, line, column), "the file is not valid UTF-8 at this position", "save the file as UTF-8");
-            return null;
-        }
+        var lines = text[..at].Split('\n');
+        diagnostics.Error(
+            "HA1302", new Position(file, lines.Length, lines[^1].EnumerateRunes().Count() + 1),
+            "the file is not valid UTF-8 at this position", "save the file as UTF-8");
+        return null;
     }
 }

@@ -125,7 +125,7 @@ public sealed partial class SecretStore(string directory, string? credentialDire
             }
 
             // Strip the trailing newline and the byte order mark that editors may add. They are not part of the secret.
-            var text = Encoding.UTF8.GetString(file.Bytes).TrimStart('\ufeff');
+            var text = BomText.Of(file.Bytes);
             secret = text.EndsWith('\n') ? text[..^1].TrimEnd('\r') : text;
             return secret.Length == 0 ? $"{path} is empty" : "";
         }

@@ -81,7 +81,7 @@ public sealed partial class ChecklistTests
     // Columns count letters, not bytes or halves of letters; lines end at line feeds alone.
     [Theory]
     [InlineData("a = 1\r\nb = x:y", 2, 6)]
-    [InlineData("\uFEFFa = x:y", 1, 7)]
+    [InlineData("\uFEFFa = x:y", 1, 6)]
     [InlineData("a = \"\"\"one\ntwo\n\"\"\"\nb = x:y", 4, 6)]
     [InlineData("\t\ta = x:y", 1, 8)]
     [InlineData("a = \"😀😀\", b = x:y", 1, 16)]

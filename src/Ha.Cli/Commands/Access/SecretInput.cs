@@ -1,4 +1,4 @@
-using System.Text;
+using Ha.Hocon;
 using Ha.Resources.Secrets;
 
 namespace Ha.Cli.Commands.Access;
@@ -25,26 +25,8 @@ internal static class SecretInput
         }
 
         // UTF-16 without a byte order mark is often valid UTF-8, but has NUL characters.
-        if (Decode(buffer.AsSpan(0, length)) is not { } text || text.Contains('\0', StringComparison.Ordinal))
-        {
-            return (null, NotText);
-        }
-
-        return text.TrimStart('\ufeff').TrimEnd('\n', '\r') is { Length: > 0 } secret ? (secret, "") : (null, Missing);
-    }
-
-    private static string? Decode(ReadOnlySpan<byte> bytes)
-    {
-        Encoding encoding = bytes is [0xff, 0xfe, ..] or [0xfe, 0xff, ..]
-            ? new UnicodeEncoding(bigEndian: bytes[0] == 0xfe, byteOrderMark: false, throwOnInvalidBytes: true)
-            : new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-        try
-        {
-            return encoding.GetString(bytes);
-        }
-        catch (DecoderFallbackException)
-        {
-            return null;
-        }
+        var text = BomText.Of(buffer[..length]);
+        return text.AsSpan().ContainsAny('\0', BomText.Invalid) ? (null, NotText)
+            : text.TrimEnd('\n', '\r') is { Length: > 0 } secret ? (secret, "") : (null, Missing);
     }
 }
