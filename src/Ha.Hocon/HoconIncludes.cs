@@ -46,7 +46,7 @@ internal sealed class HoconIncludes(
         var directory = Path.GetDirectoryName(fromFile) ?? "";
         var isFound = false;
         var entries = new List<HoconNode.Entry>();
-        string[] candidates = HasKnownEnd(name) ? [name] : [name + ".properties", name + ".json", name + ".conf", name];
+        string[] candidates = HasKnownEnd(name) ? [name] : [name + ".json", name + ".conf", name];
         foreach (var candidate in candidates)
         {
             var full =
@@ -91,8 +91,7 @@ internal sealed class HoconIncludes(
     }
 
     private static bool HasKnownEnd(string name) =>
-        name.EndsWith(".conf", StringComparison.Ordinal) || name.EndsWith(".json", StringComparison.Ordinal)
-        || name.EndsWith(".properties", StringComparison.Ordinal);
+        name.EndsWith(".conf", StringComparison.Ordinal) || name.EndsWith(".json", StringComparison.Ordinal);
 
     private string Refusal(string full) =>
         chain.Contains(full, StringComparer.Ordinal)
@@ -107,11 +106,6 @@ internal sealed class HoconIncludes(
         if (HoconDocument.Decode(full, bytes, diagnostics) is not { } text)
         {
             return [];
-        }
-
-        if (full.EndsWith(".properties", StringComparison.Ordinal))
-        {
-            return PropertiesFile.Read(full, text);
         }
 
         var inner = path.Count == 0 ? scopes : [[.. scopes[0], .. path], .. scopes];

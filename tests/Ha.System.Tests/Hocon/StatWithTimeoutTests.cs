@@ -62,6 +62,6 @@ public sealed class StatWithTimeoutTests : IDisposable
         Assert.Equal(
             $"error a.conf:2:9: the included file 'more' cannot be read because {Silent} {StatWithTimeout.NoAnswer}; keep included files on a local disk",
             Assert.Single(document.Diagnostics).ToString());
-        Assert.Equal(["more.properties", "more.json", "more.conf"], opened);
+        Assert.Equal(["more.json", "more.conf"], opened);
     }
 }

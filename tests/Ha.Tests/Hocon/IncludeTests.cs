@@ -10,15 +10,13 @@ public sealed class IncludeTests
         ("sub/c.conf", "include \"d.conf\", c = 1"),
         ("sub/d.conf", "d = 2"),
         ("list.conf", "[1]"),
-        ("multi.properties", "p=props\nq=props\nr=props"),
         ("multi.json", "{\"q\": \"json\", \"r\": \"json\"}"),
         ("multi.conf", "r = conf"),
         ("root.conf", "z = ${outside}"),
         ("self.conf", "include \"self.conf\""),
         ("one.conf", "include \"two.conf\""),
         ("two.conf", "include \"./one.conf\""),
-        ("broken.conf", "a = 1\nb = x:y"),
-        ("props.properties", "# c\n! c\na.b=1\na=hidden\nc : two words \nd\ne=\\u0041\\\n  B\nf g"));
+        ("broken.conf", "a = 1\nb = x:y"));
 
     [Theory]
     [InlineData("include \"b.conf\"", "{x:1,y:1}")]
@@ -47,7 +45,7 @@ public sealed class IncludeTests
     [InlineData("q.r { include \"b.conf\" }, q.r.x = 5", "{q:{r:{x:5,y:5}}}")]
     [InlineData("q { include \"root.conf\" }, outside = 7", "{q:{z:7},outside:7}")]
     [InlineData("q { include \"root.conf\", outside = 8 }, outside = 7", "{q:{z:8,outside:8},outside:7}")]
-    [InlineData("include \"multi\"", "{p:'props',q:'json',r:'conf'}")]
+    [InlineData("include \"multi\"", "{q:'json',r:'conf'}")]
     [InlineData("include \"list.conf\"", "error HA1203")]
     [InlineData("include \"self.conf\"", "error HA1202")]
     [InlineData("include \"one.conf\"", "error HA1202")]
@@ -56,11 +54,6 @@ public sealed class IncludeTests
     [InlineData("include \"sub/../../b.conf\"", "error HA1201")]
     public void I6_files_are_found_and_merged_where_they_are_included(string text, string expected) =>
         Assert.Equal(expected, HoconShow.Read(text, s_files));
-
-    [Fact]
-    public void B_properties_are_text_and_an_object_wins() =>
-        Assert.Equal(
-            "{a:{b:'1'},c:'two words ',d:'',e:'AB',f:'g'}", HoconShow.Read("include \"props.properties\"", s_files));
 
     [Fact]
     public void Errors_in_an_included_file_have_its_name()
