@@ -2,7 +2,7 @@ namespace Ha.History;
 
 /// <summary>An item stored in the history: an event, a configuration revision, or a snapshot of or change to the
 /// cluster state.</summary>
-public abstract record HistoryItem
+public closed record HistoryItem
 {
     private protected HistoryItem()
     {

@@ -19,7 +19,6 @@ internal static class ItemCodec
         PastEvent => Event,
         PastRevision => Revision,
         PastStep => Step,
-        _ => throw new ArgumentException($"Cannot store a history item of type {item.GetType().Name}.", nameof(item)),
     };
 
     /// <summary>Encodes an item as a single line of JSON.</summary>
@@ -28,7 +27,6 @@ internal static class ItemCodec
         PastEvent one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastEvent),
         PastRevision one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastRevision),
         PastStep one => JsonSerializer.SerializeToUtf8Bytes(one, ItemJson.Stored.PastStep),
-        _ => throw new ArgumentException($"Cannot store a history item of type {item.GetType().Name}.", nameof(item)),
     };
 
     /// <summary>Decodes an item.</summary>

@@ -6,12 +6,8 @@ namespace Ha.History;
 
 /// <summary>A message with which a node fetches missing history items from another node (backfill). It is sent directly
 /// to the peer, not through the replicated log.</summary>
-internal abstract record HistorySyncMessage
+internal closed record HistorySyncMessage
 {
-    private HistorySyncMessage()
-    {
-    }
-
     /// <summary>A request for a range of history items.</summary>
     /// <param name="Asker">A value that is unique to this run of the requesting daemon, so that a restarted daemon
     /// ignores responses to its earlier requests.</param>
@@ -48,7 +44,6 @@ internal static class HistorySyncCodec
             HistorySyncMessage.Answer { Asked: var ask } answer => new HistorySyncPayload(
                 ask.Asker, ask.Stream, ask.Above, ask.Below, answer.From, answer.IsWhole,
                 [.. answer.Items.Select(LineOf)]),
-            _ => throw new InvalidOperationException($"Cannot encode a message of type {message.GetType().Name}"),
         };
         using var bytes = new MemoryStream();
         using (var packed = new BrotliStream(bytes, CompressionLevel.Fastest))

@@ -1,7 +1,7 @@
 namespace Ha.Hocon;
 
 /// <summary>A node of the HOCON syntax tree, before objects are merged and substitutions are resolved.</summary>
-internal abstract record HoconNode(Position At)
+internal closed record HoconNode(Position At)
 {
     /// <summary>A quoted or unquoted string.</summary>
     public sealed record Scalar(Position At, string Text, bool IsQuoted) : HoconNode(At);

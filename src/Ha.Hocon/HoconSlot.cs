@@ -2,7 +2,7 @@ namespace Ha.Hocon;
 
 /// <summary>One value assigned to a key of a HOCON document: an unresolved syntax node, a link to another key, or a
 /// resolved value.</summary>
-internal abstract record Layer(Position At)
+internal closed record Layer(Position At)
 {
     /// <summary>An unresolved syntax node.</summary>
     public sealed record Written(HoconNode Node) : Layer(Node.At);

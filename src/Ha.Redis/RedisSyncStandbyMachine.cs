@@ -15,12 +15,8 @@ public sealed record RedisReplicaView(
     string Node, bool IsWaiting, bool IsOnline, bool IsGone, ulong Acknowledged, ulong? DeniedAt);
 
 /// <summary>The next step that <see cref="RedisSyncStandbyMachine"/> asks the primary to take.</summary>
-public abstract record RedisSyncStandbyStep
+public closed record RedisSyncStandbyStep
 {
-    private RedisSyncStandbyStep()
-    {
-    }
-
     /// <summary>Do nothing.</summary>
     /// <param name="HasCopy">True if at least one replica is online and receiving the writes.</param>
     public sealed record Idle(bool HasCopy) : RedisSyncStandbyStep;

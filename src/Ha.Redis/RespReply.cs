@@ -3,12 +3,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Redis;
 
 /// <summary>A RESP2 reply from a Redis server.</summary>
-public abstract record RespReply
+public closed record RespReply
 {
-    private RespReply()
-    {
-    }
-
     /// <summary>A bulk string, or a simple string such as OK.</summary>
     public sealed record Text(string Value) : RespReply;
 

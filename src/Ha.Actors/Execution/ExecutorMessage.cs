@@ -5,12 +5,8 @@ using Ha.Resources.Agents;
 namespace Ha.Actors.Execution;
 
 /// <summary>A message to <see cref="ExecutorActor"/>.</summary>
-public abstract record ExecutorMessage
+public closed record ExecutorMessage
 {
-    private ExecutorMessage()
-    {
-    }
-
     /// <summary>Stops all resources on this node regardless of the cluster's plan, because the node is shutting down or
     /// being fenced.</summary>
     public sealed record StopEverything(string Reason) : ExecutorMessage, IUrgent;

@@ -38,12 +38,8 @@ public sealed record LeaveInputs(
 }
 
 /// <summary>The next step of a shutdown.</summary>
-public abstract record LeaveStep
+public closed record LeaveStep
 {
-    private LeaveStep()
-    {
-    }
-
     /// <summary>Wait for an operation, a commit or an epoch.</summary>
     public sealed record Wait : LeaveStep;
 

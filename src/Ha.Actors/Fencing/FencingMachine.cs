@@ -26,12 +26,8 @@ public sealed record FencingProgress(
     string Target, ValueList<FencingStep> Steps, int At, int Tries, ValueList<string> Errors);
 
 /// <summary>What the fencer does next.</summary>
-public abstract record FencingNext
+public closed record FencingNext
 {
-    private FencingNext()
-    {
-    }
-
     /// <summary>Run this step.</summary>
     public sealed record Do(FencingStep Step, FencingProgress Progress) : FencingNext;
 

@@ -42,12 +42,8 @@ public sealed record Absences(long Commit, ImmutableSortedDictionary<string, Tim
 }
 
 /// <summary>The state of fencing a node through its own watchdog.</summary>
-public abstract record WatchdogNext
+public closed record WatchdogNext
 {
-    private WatchdogNext()
-    {
-    }
-
     /// <summary>The wait is over: the node has reset or runs no resources.</summary>
     public sealed record Over : WatchdogNext;
 

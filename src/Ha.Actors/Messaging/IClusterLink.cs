@@ -91,12 +91,8 @@ public readonly record struct LinkMember(uint NodeId, uint ProcessId) : ICompara
 }
 
 /// <summary>An event from the cluster engine.</summary>
-public abstract record LinkEvent
+public closed record LinkEvent
 {
-    private LinkEvent()
-    {
-    }
-
     /// <summary>The link has connected. Membership events follow.</summary>
     /// <param name="Local">This daemon.</param>
     /// <param name="LocalName">This node's name in the engine's node list; empty if it has none.</param>

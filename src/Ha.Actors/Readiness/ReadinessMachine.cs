@@ -50,7 +50,7 @@ internal sealed record ReadinessInput(Cib Cib, string Self, Primitive Primitive,
 }
 
 /// <summary>What the node does after an observation, besides publishing it.</summary>
-internal abstract record ReadinessEffect
+internal closed record ReadinessEffect
 {
     public sealed record StopCopy : ReadinessEffect;
 

@@ -4,12 +4,8 @@ namespace Ha.Actors.Replication;
 
 /// <summary>A message between replicas. The engine delivers these to all members in one total order. The sender's
 /// identity always comes from the engine, never from the message.</summary>
-public abstract record ClusterMessage
+public closed record ClusterMessage
 {
-    private ClusterMessage()
-    {
-    }
-
     /// <summary>A node's replication state. Every member sends it when the view changes or a new epoch is
     /// needed.</summary>
     /// <param name="View">The key of the view that the status applies to.</param>

@@ -60,7 +60,6 @@ public static class ClusterMessageCodec
             ClusterMessage.Heartbeat heartbeat => writer.Kind(14).Number(heartbeat.Epoch).Number(heartbeat.Number),
             ClusterMessage.HeartbeatAck ack => writer.Kind(15).Number(ack.Epoch).List(
                 ack.Heartbeats, static (to, call) => to.Number(call.Node).Number(call.Number)),
-            _ => throw new InvalidOperationException($"Cannot encode a message of type {message.GetType().Name}"),
         };
         return AddHeader(writer.Written);
     }

@@ -77,12 +77,8 @@ public sealed record LogMeta(
 public sealed record LogSnapshot(long Index, long Epoch, LogHash Hash, ReadOnlyMemory<byte> State);
 
 /// <summary>The result of opening the log on disk.</summary>
-public abstract record LogOpening
+public closed record LogOpening
 {
-    private LogOpening()
-    {
-    }
-
     /// <summary>The log was read and passed its integrity checks.</summary>
     public sealed record Opened(LogMeta Meta, LogSnapshot? Snapshot, IReadOnlyList<LogEntry> Entries) : LogOpening;
 

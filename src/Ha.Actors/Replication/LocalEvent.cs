@@ -6,12 +6,8 @@ namespace Ha.Actors.Replication;
 /// <summary>Something that this node observed or did, and that is not in the replicated log, usually because the node
 /// had no quorum. Events and alerts are otherwise derived from the log, and would be missing during an
 /// outage.</summary>
-public abstract record LocalEvent
+public closed record LocalEvent
 {
-    private LocalEvent()
-    {
-    }
-
     /// <summary>This node was in an active epoch and has now been without one for longer than a normal membership
     /// change takes. Reported once per outage.</summary>
     /// <param name="Reason">The explanation to show to the user.</param>

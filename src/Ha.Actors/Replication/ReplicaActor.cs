@@ -470,7 +470,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         ClusterId = state.Log.Meta.ClusterId,
     });
 
-    private abstract record Internal
+    private closed record Internal
     {
         public sealed record Opened(LogOpening Opening) : Internal;
 

@@ -5,12 +5,8 @@ using Ha.InformationBase.Records;
 namespace Ha.Actors.Replication;
 
 /// <summary>Whether this node is a member of an active epoch. Resources may be started only while it is.</summary>
-public abstract record EpochState
+public closed record EpochState
 {
-    private EpochState()
-    {
-    }
-
     /// <summary>The node is read-only and cannot commit changes.</summary>
     /// <param name="Reason">The explanation to show to the user.</param>
     /// <param name="IsQuorate">True if the engine reports quorum, so an epoch may be about to form, or if the
@@ -155,12 +151,8 @@ public sealed record CommittedChange(
 }
 
 /// <summary>The outcome of a proposed change.</summary>
-public abstract record ChangeOutcome
+public closed record ChangeOutcome
 {
-    private ChangeOutcome()
-    {
-    }
-
     /// <summary>The change was committed and applied.</summary>
     public sealed record Ok(long Epoch, long Index) : ChangeOutcome;
 
@@ -178,12 +170,8 @@ public abstract record ChangeOutcome
 }
 
 /// <summary>A request to the replica from another actor on this node.</summary>
-public abstract record ReplicaMessage
+public closed record ReplicaMessage
 {
-    private ReplicaMessage()
-    {
-    }
-
     /// <summary>Proposes a change for the log. The sender receives exactly one <see cref="ChangeAnswer"/>.</summary>
     /// <param name="RequestId">A unique ID. A retry with the same ID is not applied twice and gets the same
     /// result.</param>
@@ -250,12 +238,8 @@ public abstract record ReplicaMessage
 public sealed record ChangeAnswer(ReplicaMessage.Propose Request, ChangeOutcome Outcome);
 
 /// <summary>An event that the replica publishes to its subscribers.</summary>
-public abstract record ReplicaEvent
+public closed record ReplicaEvent
 {
-    private ReplicaEvent()
-    {
-    }
-
     /// <summary>Changes were committed, or the epoch state changed.</summary>
     /// <param name="View">The state after the changes.</param>
     /// <param name="Changes">The changes committed since the last event, in order. Empty if only the epoch state

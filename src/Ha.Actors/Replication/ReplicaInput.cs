@@ -5,12 +5,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Actors.Replication;
 
 /// <summary>An input to <see cref="ReplicaMachine"/>.</summary>
-public abstract record ReplicaInput
+public closed record ReplicaInput
 {
-    private ReplicaInput()
-    {
-    }
-
     /// <summary>A connection, membership or quorum event from the engine. Messages arrive as <see cref="Received"/>
     /// instead.</summary>
     public sealed record Engine(LinkEvent Event) : ReplicaInput;
@@ -64,12 +60,8 @@ public abstract record ReplicaInput
 }
 
 /// <summary>A disk write that the replica requests.</summary>
-public abstract record StoreWrite
+public closed record StoreWrite
 {
-    private StoreWrite()
-    {
-    }
-
     /// <summary>Saves the log metadata with a newly promised epoch. The <c>Promise</c> message is sent when the write
     /// completes.</summary>
     public sealed record SavePromise(LogMeta Meta, string View) : StoreWrite;
@@ -93,12 +85,8 @@ public abstract record StoreWrite
 }
 
 /// <summary>A side effect that <see cref="ReplicaMachine"/> asks its actor to perform.</summary>
-public abstract record ReplicaEffect
+public closed record ReplicaEffect
 {
-    private ReplicaEffect()
-    {
-    }
-
     /// <summary>Multicasts a message to all members, in the order of the effects.</summary>
     public sealed record Send(ClusterMessage Message) : ReplicaEffect;
 

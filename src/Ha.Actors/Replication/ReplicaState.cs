@@ -81,12 +81,8 @@ public sealed record LinkView(string Key, ValueList<LinkMember> Members, bool Is
 
 /// <summary>The replica's progress toward an active epoch. The normal order is Unstable, Gathering, Promising,
 /// Adopting, Working. Each phase holds only the data that is valid in it.</summary>
-public abstract record ReplicaPhase
+public closed record ReplicaPhase
 {
-    private ReplicaPhase()
-    {
-    }
-
     /// <summary>There is no usable view: the engine is disconnected or hung, the ring and the quorum report do not
     /// agree yet, or the log has failed.</summary>
     public sealed record Unstable(string Reason, TimeSpan Since) : ReplicaPhase;

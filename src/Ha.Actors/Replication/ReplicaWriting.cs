@@ -119,7 +119,6 @@ public sealed partial class ReplicaActor
                 store.Adopt(adopt.KeepThrough, adopt.Snapshot, adopt.Entries, adopt.Meta, cancel),
             StoreWrite.CompactTo compact => store.Compact(compact.Snapshot, cancel),
             StoreWrite.Test => store.TestWrite(cancel),
-            _ => throw new InvalidOperationException($"Unknown log write {write.GetType().Name}."),
         });
         return write;
     }

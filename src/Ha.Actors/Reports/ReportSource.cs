@@ -5,7 +5,7 @@ namespace Ha.Actors.Reports;
 
 /// <summary>Something that <see cref="ReportActor"/> keeps up to date in the CIB.</summary>
 /// <param name="Name">The node attribute or the cluster option.</param>
-public abstract record ReportSource(string Name)
+public closed record ReportSource(string Name)
 {
     /// <summary>The pause between two evaluations that no commit causes; null for none.</summary>
     public TimeSpan? Interval { get; init; }

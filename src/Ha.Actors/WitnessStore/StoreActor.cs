@@ -177,7 +177,7 @@ public sealed class StoreActor(IActorRef replica, NodePorts ports) : UntypedActo
 
     private string NewId() => $"{ports.Config.Incarnation}-s{_requests++}";
 
-    private abstract record Internal
+    private closed record Internal
     {
         public sealed record CheckDue : Internal;
 

@@ -5,7 +5,7 @@ using Ha.InformationBase.Records;
 namespace Ha.Actors.WitnessStore;
 
 /// <summary>What a node does after it has read the record.</summary>
-internal abstract record RecordStep
+internal closed record RecordStep
 {
     /// <summary>The record already says what is needed.</summary>
     public sealed record Keep : RecordStep;

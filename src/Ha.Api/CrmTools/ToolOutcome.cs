@@ -9,12 +9,8 @@ namespace Ha.Api.CrmTools;
 
 /// <summary>The outcome of an emulated Pacemaker tool: the output to print or the effect to perform. The nested records
 /// are the only cases.</summary>
-internal abstract record ToolOutcome
+internal closed record ToolOutcome
 {
-    private ToolOutcome()
-    {
-    }
-
     /// <summary>Returns the outcome that commits the changes in order.</summary>
     public static ToolOutcome Of(IReadOnlyList<CibChange> changes) =>
         changes.Count == 0 ? new Print("") : new Change(changes[^1]) { Before = [.. changes.SkipLast(1)] };

@@ -3,12 +3,8 @@ namespace Ha.InformationBase.Model;
 /// <summary>A change to the CIB, as stored in the replicated log. Applying the same changes in the same order gives the
 /// same CIB on every node. The names of these types and their properties are part of the disk and wire
 /// format.</summary>
-public abstract record CibChange
+public closed record CibChange
 {
-    private CibChange()
-    {
-    }
-
     /// <summary>The ID prefix of attribute sets that hold runtime overrides (drain, stop, pause). They take precedence
     /// over the configuration file and survive a new one.</summary>
     public const string LivePrefix = "live-";

@@ -2,7 +2,7 @@ namespace Ha.InformationBase.Model;
 
 /// <summary>The base type of everything that the cluster manages: primitives, groups, clones, bundles and
 /// templates.</summary>
-public abstract record Resource
+public closed record Resource
 {
     private protected Resource()
     {

@@ -2,7 +2,7 @@ namespace Ha.InformationBase.Model;
 
 /// <summary>A condition in a rule. It tests a node attribute, the date, an agent or an operation, or combines other
 /// conditions.</summary>
-public abstract record RuleExpression
+public closed record RuleExpression
 {
     private protected RuleExpression()
     {

@@ -231,7 +231,6 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             RequestId = unknown.RequestId,
             Revision = revision,
         },
-        _ => throw new InvalidOperationException("Unknown change outcome."),
     };
 
     private static bool IsAllowedFromClients(CibChange change) =>

@@ -17,12 +17,8 @@ public sealed record PromotionView(ClusterView Cluster, DataReport Own, Database
 }
 
 /// <summary>The decision on whether a node may be promoted.</summary>
-public abstract record PromotionAnswer
+public closed record PromotionAnswer
 {
-    private PromotionAnswer()
-    {
-    }
-
     /// <summary>The node may be promoted.</summary>
     /// <param name="Reason">Why no acknowledged transaction is lost, or how much may be.</param>
     public sealed record Yes(string Reason) : PromotionAnswer

@@ -8,12 +8,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Engine.Membership;
 
 /// <summary>A message to <see cref="MemberActor"/>.</summary>
-internal abstract record MemberMessage
+internal closed record MemberMessage
 {
-    private MemberMessage()
-    {
-    }
-
     /// <summary>A peer announced its join status.</summary>
     public sealed record StatusReceived(JoinStatus Status) : MemberMessage;
 

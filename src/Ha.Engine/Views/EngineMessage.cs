@@ -5,12 +5,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Engine.Views;
 
 /// <summary>A message between embedded engines.</summary>
-public abstract record EngineMessage
+public closed record EngineMessage
 {
-    private EngineMessage()
-    {
-    }
-
     /// <summary>A heartbeat that lists the peers with which the sender has contact. It is sent to every node
     /// periodically and whenever its contents change.</summary>
     /// <param name="Sender">The sending daemon.</param>

@@ -168,12 +168,8 @@ public sealed record Peer(EngineMessage.Heartbeat Heartbeat, TimeSpan At);
 public sealed record NearMiss(uint Node, TimeSpan Length, TimeSpan EndedAt);
 
 /// <summary>An input to <see cref="ViewMachine"/>.</summary>
-public abstract record ViewInput
+public closed record ViewInput
 {
-    private ViewInput()
-    {
-    }
-
     /// <summary>A message arrived from another node's engine.</summary>
     public sealed record Received(uint From, EngineMessage Message) : ViewInput;
 
@@ -208,12 +204,8 @@ public abstract record ViewInput
 }
 
 /// <summary>A side effect that <see cref="ViewMachine"/> asks its link to perform.</summary>
-public abstract record ViewEffect
+public closed record ViewEffect
 {
-    private ViewEffect()
-    {
-    }
-
     /// <summary>Sends a message to one node, in the order of the effects.</summary>
     public sealed record Send(uint To, EngineMessage Message) : ViewEffect;
 

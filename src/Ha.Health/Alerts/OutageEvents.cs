@@ -55,7 +55,6 @@ internal static class OutageEvents
         LocalEvent.PeerProblemChanged { Problem: var problem } => OfNode(
             problem.Node, $"{CodeOf(problem.Kind)}-resolved",
             $"{view.Self} no longer detects the problem '{CodeOf(problem.Kind)}' for {problem.Node}{(problem.Address.Length > 0 ? $" (address {problem.Address})" : "")}"),
-        _ => throw new ArgumentOutOfRangeException(nameof(observed)),
     };
 
     /// <summary>Returns the code of a peer problem in <c>ha why</c>, alerts and metrics.</summary>

@@ -47,12 +47,8 @@ public sealed record SyncStandbyView(string Self, SyncRecord Record, long Point,
 }
 
 /// <summary>The next step that <see cref="SyncStandbyMachine"/> asks the primary to take.</summary>
-public abstract record SyncStandbyStep
+public closed record SyncStandbyStep
 {
-    private SyncStandbyStep()
-    {
-    }
-
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
     public sealed record Idle(string Note) : SyncStandbyStep;
 

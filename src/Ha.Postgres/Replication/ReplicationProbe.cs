@@ -11,12 +11,8 @@ using NpgsqlTypes;
 namespace Ha.Postgres.Replication;
 
 /// <summary>The result of opening a replication connection to a server.</summary>
-public abstract record ReplicationAnswer
+public closed record ReplicationAnswer
 {
-    private ReplicationAnswer()
-    {
-    }
-
     /// <summary>The server accepts replication connections.</summary>
     /// <param name="SystemId">The server's system identifier.</param>
     public sealed record Accepted(ulong SystemId) : ReplicationAnswer

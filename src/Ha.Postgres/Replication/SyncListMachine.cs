@@ -89,12 +89,8 @@ public sealed record SyncView(
 }
 
 /// <summary>The next step that <see cref="SyncListMachine"/> asks the primary to take.</summary>
-public abstract record SyncStep
+public closed record SyncStep
 {
-    private SyncStep()
-    {
-    }
-
     /// <summary>Do nothing. <paramref name="Note"/> is a warning for the administrator, or empty.</summary>
     public sealed record Idle(string Note) : SyncStep;
 

@@ -12,7 +12,7 @@ internal sealed record FencerContext(
     string Self, string Incarnation, TimeSpan Now, DateTimeOffset WallClock, Func<bool> HasCarrier,
     Func<double> NextShare);
 
-internal abstract record FencerInput
+internal closed record FencerInput
 {
     public sealed record Committed(ReplicaEvent.StateChanged Event) : FencerInput;
 
@@ -44,7 +44,7 @@ internal abstract record FencerInput
     public sealed record PauseOver(string Subject) : FencerInput;
 }
 
-internal abstract record FencerEffect
+internal closed record FencerEffect
 {
     public sealed record RunAgent(FenceRequest Request) : FencerEffect;
 

@@ -77,7 +77,7 @@ internal sealed record TargetState
 }
 
 /// <summary>What a running fence agent was started for.</summary>
-internal abstract record RunningAgent
+internal closed record RunningAgent
 {
     /// <summary>It carries out a step of the target's job.</summary>
     public sealed record OfJob : RunningAgent;

@@ -6,12 +6,8 @@ using Ha.Policy.Scheduling.Ordering;
 namespace Ha.Policy.Scheduling.CrmSimulate;
 
 /// <summary>An event to inject into the CIB before a simulation computes its plan.</summary>
-public abstract record SimulationEvent
+public closed record SimulationEvent
 {
-    private SimulationEvent()
-    {
-    }
-
     /// <summary>A node joined.</summary>
     public sealed record NodeUp(string Node) : SimulationEvent;
 

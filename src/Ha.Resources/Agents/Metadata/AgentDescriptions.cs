@@ -123,12 +123,8 @@ public sealed class AgentDescriptions(string ocfRoot, string fenceDirectory, str
 }
 
 /// <summary>The result of fetching an agent's metadata.</summary>
-public abstract record AgentDescription
+public closed record AgentDescription
 {
-    private AgentDescription()
-    {
-    }
-
     /// <summary>The metadata was read successfully.</summary>
     /// <param name="Warnings">Problems with the agent on this host, one sentence each.</param>
     public sealed record Known(AgentMetadata Metadata, ValueList<string> Warnings = default) : AgentDescription

@@ -3,12 +3,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>The state of the systemd job for an operation on a unit.</summary>
-internal abstract record UnitProgress
+internal closed record UnitProgress
 {
-    private UnitProgress()
-    {
-    }
-
     /// <summary>No job has been submitted, or the submitted job may have been lost with the connection.</summary>
     public sealed record NotSubmitted : UnitProgress;
 
@@ -22,12 +18,8 @@ internal abstract record UnitProgress
 }
 
 /// <summary>The next step of an operation on a systemd unit.</summary>
-internal abstract record UnitStep
+internal closed record UnitStep
 {
-    private UnitStep()
-    {
-    }
-
     /// <summary>The operation is complete, with this OCF exit code and exit reason.</summary>
     public sealed record Answer(int ExitCode, string Reason) : UnitStep;
 

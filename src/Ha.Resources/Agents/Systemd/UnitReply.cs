@@ -2,12 +2,8 @@ namespace Ha.Resources.Agents.Systemd;
 
 /// <summary>The outcome of a request to systemd.</summary>
 /// <typeparam name="T">The type of the requested value.</typeparam>
-internal abstract record UnitReply<T>
+internal closed record UnitReply<T>
 {
-    private UnitReply()
-    {
-    }
-
     /// <summary>The request succeeded.</summary>
     public sealed record Answered(T Value) : UnitReply<T>;
 

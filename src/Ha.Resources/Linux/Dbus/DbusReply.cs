@@ -3,12 +3,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Resources.Linux.Dbus;
 
 /// <summary>The outcome of a D-Bus method call.</summary>
-internal abstract record DbusReply
+internal closed record DbusReply
 {
-    private DbusReply()
-    {
-    }
-
     /// <summary>The call succeeded, and returned these values.</summary>
     public sealed record Answered(ValueList<DbusValue> Body) : DbusReply
     {

@@ -3,12 +3,8 @@ using Ha.InformationBase.Model;
 namespace Ha.Resources.Linux.Dbus;
 
 /// <summary>A D-Bus value. Source: D-Bus specification, "Type system".</summary>
-internal abstract record DbusValue
+internal closed record DbusValue
 {
-    private DbusValue()
-    {
-    }
-
     /// <summary>The type signature of this value.</summary>
     public abstract string Signature { get; }
 
