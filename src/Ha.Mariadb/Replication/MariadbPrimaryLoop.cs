@@ -17,6 +17,12 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private const string UnprovenNote =
         "a commit has stopped waiting for a replica without an acknowledgment, as after KILL QUERY. No replica is promoted until one has caught up";
 
+    private const string ReadOnlyNote =
+        "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server";
+
+    // A status that was read during the promotion still says read-only.
+    private static readonly TimeSpan s_readOnlyAfter = TimeSpan.FromSeconds(2);
+
     // With when_alone = go-on, commits stop waiting after this time without a replica. A reconnect takes less.
     private static readonly TimeSpan s_aloneAfter = TimeSpan.FromSeconds(2);
 
@@ -40,6 +46,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     private (string Release, long Point, ulong Number)? _stuck;
     private long _pushedAt;
     private long? _failingSince;
+    private long? _readOnlySince;
     private Task _pushing = Task.CompletedTask;
 
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
@@ -47,7 +54,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
     {
         _notAckingSince.Clear();
         _killed.Reset();
-        Blocked = null;
+        (Blocked, _readOnlySince) = (null, null);
         _highestNumber = isPromoted ? 0 : null;
         (_stuck, _waitingSince, _hadCopyAt) = (null, null, server.Time.GetTimestamp());
         (_promotedAt, _point) = (isPromoted ? server.Time.GetTimestamp() : null, 0);
@@ -89,8 +96,8 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         "the binary log was reset, so the replicas receive nothing and commits are blocked. Switch over with 'ha move', "
         + $"then rebuild the database on {server.Facts.Cluster.Self} with 'ha db reclone {server.Facts.Resource} {server.Facts.Cluster.Self}'");
 
-    /// <summary>Not null while commits wait for an absent replica although the record promises nothing. The cluster
-    /// could not conclude that by itself.</summary>
+    /// <summary>Not null while commits wait for an absent replica although the record promises nothing, or while
+    /// someone has made the primary read-only. The cluster could not conclude either by itself.</summary>
     public Finding? Blocked { get; private set; }
 
     /// <summary>Runs one reconcile pass on the primary.</summary>
@@ -120,7 +127,10 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
         view = view with { UnprovenPoint = _killed.UnprovenPoint, IsProofOverdue = _killed.IsProofOverdue };
         var isBlocked = record.Needed == 0 && status.IsWaiting && !view.HasCopy && !view.MayRunAlone
             && !server.Settings.ContinuesWithoutReplicas;
-        Blocked = isBlocked ? new Finding(Finding.WritesBlocked, SyncStandbyMachine.BlockedNote) : null;
+        _readOnlySince = status.IsReadOnly && !wasHolding ? _readOnlySince ?? server.Time.GetTimestamp() : null;
+        var rejectsWrites = _readOnlySince is { } since && server.Time.GetElapsedTime(since) > s_readOnlyAfter;
+        Blocked = rejectsWrites ? new Finding(Finding.WritesBlocked, ReadOnlyNote)
+            : isBlocked ? new Finding(Finding.WritesBlocked, SyncStandbyMachine.BlockedNote) : null;
         var notes = (string[])
         [
             view.IsProofOverdue && !server.Settings.ContinuesWithoutReplicas ? UnprovenNote : "",
@@ -129,7 +139,7 @@ internal sealed class MariadbPrimaryLoop(MariadbServer server)
             lineageError.Length > 0 ? "the primary's GTID set may be missing from the CIB. Replicas cannot connect without that set, which is used to check them for errant transactions. "
                 + $"The CIB update will be retried. Its last error: {lineageError}" : "",
             wasHolding ? "the primary's data is now being copied to a new replica. No other replica can acknowledge commits, so the primary refuses writes with an error until the copying ends"
-                : status.IsReadOnly ? "the primary was made read-only, but not by the cluster. To allow writes, run 'set global read_only = 0' on the server" : "",
+                : status.IsReadOnly ? ReadOnlyNote : "",
         ];
         return string.Join("; ", notes.Where(note => note.Length > 0));
     }

@@ -74,6 +74,23 @@ public sealed class MariadbExistingDataTests
     }
 
     [Fact, Requires(Need.Mariadb)]
+    public async Task A_primary_that_was_made_read_only_is_an_outage()
+    {
+        using var farm = await MariadbFarm.Make("n1", "n2");
+        await farm.StartAll();
+        await farm.Healthy("n1", "n2");
+        string? Code() => Finding.Parse(farm.Cluster.Attribute("n1", "#finding-db"))?.Code;
+
+        await farm.Rule("n1", "set global read_only = 1");
+        await farm.Reports("n1", "the primary was made read-only");
+        await farm.Until("the finding", () => Task.FromResult(Code() == Finding.WritesBlocked));
+
+        await farm.Rule("n1", "set global read_only = 0");
+        await farm.Healthy("n1", "n2");
+        await farm.Until("the end of the finding", () => Task.FromResult(Code() is null));
+    }
+
+    [Fact, Requires(Need.Mariadb)]
     public async Task A_running_primary_and_its_replica_are_adopted_without_a_copy()
     {
         using var farm = await MariadbFarm.Make("n1", "n2");
