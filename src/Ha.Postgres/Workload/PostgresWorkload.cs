@@ -18,12 +18,12 @@ public static class PostgresWorkload
     public static async Task<WorkloadHistory> Run(
         WorkloadPlan plan, Func<CancellationToken, Task> during, TimeProvider time, CancellationToken cancel)
     {
-        var connector = ConnectorOf(plan, time);
+        var (connector, patient) = (ConnectorOf(plan, time), PatientConnectorOf(plan, time));
 
         // An unreachable address is reported soon, but a loaded primary gets more time to create the table.
-        await ExecuteWithRetry(connector, "select 1", s_timeout * 2, TimeSpan.Zero, time);
+        await ExecuteWithRetry(patient, "select 1", s_timeout * 2, TimeSpan.Zero, time);
         await ExecuteWithRetry(
-            connector,
+            patient,
             $"drop table if exists {plan.Table}; create table {plan.Table} "
             + "(writer int, number int, timeline int, primary key (writer, number))",
             WorkloadPlan.PrepareTimeout, s_timeout, time);
@@ -56,13 +56,17 @@ public static class PostgresWorkload
     /// <summary>Drops the test table.</summary>
     public static async Task Clean(WorkloadPlan plan, TimeProvider time)
     {
-        await using var connection = await Connect(ConnectorOf(plan, time), time);
+        await using var connection = await Connect(PatientConnectorOf(plan, time), time);
         await using var command = new NpgsqlCommand($"drop table if exists {plan.Table}", connection);
         await command.ExecuteNonQueryAsync();
     }
 
     private static PrimaryConnector ConnectorOf(WorkloadPlan plan, TimeProvider time) =>
         new(ConnectionOf(plan), plan, time);
+
+    // The limit of an attempt is for the measurement. A busy server can need longer for the first connection.
+    private static PrimaryConnector PatientConnectorOf(WorkloadPlan plan, TimeProvider time) =>
+        ConnectorOf(plan with { AttemptTimeout = s_timeout + plan.AttemptTimeout }, time);
 
     private static async Task<NpgsqlConnection> Connect(PrimaryConnector connector, TimeProvider time)
     {
