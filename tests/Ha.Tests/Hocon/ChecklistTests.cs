@@ -16,7 +16,8 @@ public sealed partial class ChecklistTests
         ("I", 6), ("H", 15),
     ];
 
-    private static readonly string[] s_lettered = ["V", "D", "Z", "Y", "B", "E", "Q"];
+    // Row B, Java properties files, is not supported.
+    private static readonly string[] s_lettered = ["V", "D", "Z", "Y", "E", "Q"];
 
     [Fact]
     public void Every_row_has_a_test_of_its_name()
