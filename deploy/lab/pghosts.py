@@ -19,6 +19,7 @@ DATA = "/var/lib/postgresql/15/main"
 # The value of the field "state" in pg_control on a primary, and the field's offset.
 IN_PRODUCTION, STATE_OFFSET = 6, 16
 LIMIT_S = 180
+LOAD_STARTS = 5
 
 CREATE_ROLES = """set -e
 pg_ctlcluster "$(ls /etc/postgresql)" main start
@@ -185,13 +186,18 @@ class Load:
         self.gate = os.open(gate, os.O_RDWR)
         options = "--user app --for 20m --json --quiet --writers 2 --readers 1 --pause 50ms --attempt 5s"
         trigger = ("--run-after", "1s", "--then", "500ms", "--run", f": > {begun}; read -r _ < {gate}")
-        self.process = subprocess.Popen(
-            [*hosts.client, str(hosts.program), "test", "failover", ADDRESS, *options.split(), *trigger],
-            env={**os.environ, "PGPASSWORD": "for-the-lab"},
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        wait("the first writes", lambda: begun.exists() or self.process.poll() is not None)
+        # The command gives up on a server that does not answer within seconds, which a busy machine can cause.
+        for _ in range(LOAD_STARTS):
+            self.process = subprocess.Popen(
+                [*hosts.client, str(hosts.program), "test", "failover", ADDRESS, *options.split(), *trigger],
+                env={**os.environ, "PGPASSWORD": "for-the-lab"},
+                stdout=subprocess.PIPE,
+                text=True,
+            )
+            wait("the first writes", lambda: begun.exists() or self.process.poll() is not None)
+            if begun.exists():
+                return
+        raise LabError(f"the clients cannot begin: {self.process.communicate()[0]}")
 
     def __enter__(self) -> "Load":
         return self
