@@ -9,6 +9,21 @@ internal static class FencingChecks
 {
     private static readonly string[] s_powerActions = ["off", "reboot", "cycle", "diag"];
 
+    // The parameters with which agents select one machine behind an address.
+    private static readonly string[] s_selectors =
+    [
+        "ip", "ipport", "port", "plug", "systems_uri", "systems-uri", "target", "managed", "suborg", "pve_node",
+    ];
+
+    // Power strips, chassis, switches and hypervisors. Without a plug, their agents select the machine by node name.
+    private static readonly string[] s_sharedFamilies =
+    [
+        "apc", "bladecenter", "brocade", "cdu", "cisco_", "cyberpower", "docker", "eaton", "emerson", "eps", "hds_cb",
+        "hpblade", "ibmblade", "ibmz", "ifmib", "ilo_moonshot", "intelmodular", "ipdu", "ldom", "lindypdu", "lpar",
+        "netio", "nutanix", "powerman", "pve", "raritan", "rhevm", "sanbox2", "skalar", "tripplite", "vbox", "virsh",
+        "vmware", "wti", "xenapi", "zvm",
+    ];
+
     /// <summary>Checks all fence devices, and all uses of requires = unfencing.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
@@ -76,8 +91,8 @@ internal static class FencingChecks
     {
         var alike = devices
             .Where(device => device.Parameters.FindFirst("pcmk_host_map") is null
-                && device.Parameters.FindFirst("ip") is { Value.Length: > 0 })
-            .Select(device => (Device: device, Place: string.Join(' ', ((string[])["ip", "ipport", "port", "plug"])
+                && device.Parameters.FindFirst("ip") is { Value.Length: > 0 } && !SelectsByNodeName(device))
+            .Select(device => (Device: device, Place: string.Join(' ', s_selectors
                 .Select(name => device.Parameters.FindFirst(name)?.Value ?? "-").Prepend(device.Agent?.Type ?? ""))))
             .GroupBy(one => one.Place, one => one.Device, StringComparer.Ordinal);
         foreach (var (first, others) in alike.Select(group => (group.First(), group.Skip(1))))
@@ -93,6 +108,10 @@ internal static class FencingChecks
             }
         }
     }
+
+    private static bool SelectsByNodeName(Primitive device) =>
+        (device.Parameters.FindFirst("plug") ?? device.Parameters.FindFirst("port")) is null
+        && s_sharedFamilies.Any(name => device.Agent?.Type.StartsWith($"fence_{name}", StringComparison.Ordinal) == true);
 
     private static bool LacksRealDevice(Configuration configuration, Primitive device)
     {

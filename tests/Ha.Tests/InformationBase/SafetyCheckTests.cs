@@ -25,6 +25,16 @@ public sealed class SafetyCheckTests
         "fencing { p { agent = fence_x, targets = [a], params.ip = x }, q { agent = fence_x, targets = [b], params.ip = x } }", "HA2137")]
     [InlineData("pgdata = /d", Clone,
         "fencing { p { agent = fence_x, targets = [a], params.ip = x }, q { agent = fence_x, targets = [b], params.ip = y } }", "")]
+    [InlineData("pgdata = /d", Clone,
+        "fencing { p { agent = fence_redfish, targets = [a], params { ip = x, systems_uri = /1 } }, q { agent = fence_redfish, targets = [b], params { ip = x, systems_uri = /2 } } }", "")]
+    [InlineData("pgdata = /d", Clone,
+        "fencing { p { agent = fence_redfish, targets = [a], params { ip = x, systems_uri = /1 } }, q { agent = fence_redfish, targets = [b], params { ip = x, systems_uri = /1 } } }", "HA2137")]
+    [InlineData("pgdata = /d", Clone,
+        "fencing { p { agent = fence_ipmilan, targets = [a], params { ip = x, target = 130 } }, q { agent = fence_ipmilan, targets = [b], params { ip = x, target = 132 } } }", "")]
+    [InlineData("pgdata = /d", Clone,
+        "fencing { p { agent = fence_vmware_rest, targets = [a], params { ip = x } }, q { agent = fence_vmware_rest, targets = [b], params { ip = x } } }", "")]
+    [InlineData("pgdata = /d", Clone,
+        "fencing { p { agent = fence_vmware_rest, targets = [a], params { ip = x, plug = vm } }, q { agent = fence_vmware_rest, targets = [b], params { ip = x, plug = vm } } }", "HA2137")]
     [InlineData("pgdata = /d", Clone, Power + "\nrsc-defaults.requires = unfencing", "HA2139")]
     [InlineData("pgdata = /d, synchronous = off", Clone, Power, "HA2131")]
     [InlineData("pgdata = /d, synchronous = off, max_loss = 1000", Clone, Power, "")]
