@@ -109,7 +109,7 @@ public sealed class FloatingIpTests : IDisposable
         await cluster.Create();
         await cluster.SetSecret("n1", MockProvider.GoodToken, "t");
         mock.Troubles.Enqueue("locked");
-        await cluster.Ok("n1", $"apply {file} --yes --wait 2m");
+        await cluster.Ok("n1", $"apply {file} --remove app --yes --wait 2m");
         Assert.Equal(11, mock.Holder);
         await Shows("no servers named n3");
 
