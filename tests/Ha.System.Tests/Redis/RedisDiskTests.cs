@@ -35,7 +35,7 @@ public sealed class RedisDiskTests
         using var farm = await RedisFarm.Make("n1", "n2");
         await farm.Answers("n1", "OK 1", "set a 1", "wait 1 2000");
         await farm.Kill("n1");
-        await farm.Shell("n1", "for file in appendonlydir/*.incr.aof; do head -c 4096 /dev/zero >> $file; done");
+        await farm.Shell("n1", "for file in appendonlydir/*.incr.aof; do echo damaged >> $file; done");
         await farm.Done("n1", "start");
         await farm.Reports("n1", "Bad file format reading the append only file");
         await farm.Done("n2", "promote");
