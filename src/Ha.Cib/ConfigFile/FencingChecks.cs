@@ -12,7 +12,7 @@ internal static class FencingChecks
     // The parameters with which agents select one machine behind an address.
     private static readonly string[] s_selectors =
     [
-        "ip", "ipport", "port", "plug", "systems_uri", "systems-uri", "target", "managed", "suborg", "pve_node",
+        "ip", "ipport", "port", "plug", "systems_uri", "systems-uri", "target", "managed", "suborg",
     ];
 
     // Power strips, chassis, switches and hypervisors. Without a plug, their agents select the machine by node name.

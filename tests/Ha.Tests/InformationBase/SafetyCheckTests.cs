@@ -35,6 +35,8 @@ public sealed class SafetyCheckTests
         "fencing { p { agent = fence_vmware_rest, targets = [a], params { ip = x } }, q { agent = fence_vmware_rest, targets = [b], params { ip = x } } }", "")]
     [InlineData("pgdata = /d", Clone,
         "fencing { p { agent = fence_vmware_rest, targets = [a], params { ip = x, plug = vm } }, q { agent = fence_vmware_rest, targets = [b], params { ip = x, plug = vm } } }", "HA2137")]
+    [InlineData("pgdata = /d", Clone,
+        "fencing { p { agent = fence_pve, targets = [a], params { ip = x, plug = 7, pve_node = m } }, q { agent = fence_pve, targets = [b], params { ip = x, plug = 7, pve_node = n } } }", "HA2137")]
     [InlineData("pgdata = /d", Clone, Power + "\nrsc-defaults.requires = unfencing", "HA2139")]
     [InlineData("pgdata = /d, synchronous = off", Clone, Power, "HA2131")]
     [InlineData("pgdata = /d, synchronous = off, max_loss = 1000", Clone, Power, "")]
