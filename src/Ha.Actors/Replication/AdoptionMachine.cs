@@ -47,7 +47,7 @@ internal static class AdoptionMachine
                 best,
             null, false, [], HasMissed: false, step.Now);
         var losesLog = state.Local!.Value.NodeId != baseNode
-            && UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null;
+            && state.Log.Meta.FenceBasis.AssumedOff is not null;
         if (losesLog)
         {
             step.Log(LogLevel.WarningLevel, $"This node had continued alone. It now takes the cluster state (CIB) of {state.NameOf(baseNode)}, and its resources are probed again.");
@@ -212,7 +212,7 @@ internal static class AdoptionMachine
         StepContext step, ReplicaState state, ReplicaPhase.Adopting adopting)
     {
         state = state with { DiscardedLogs = state.DiscardedLogs + 1 };
-        if (UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null)
+        if (state.Log.Meta.FenceBasis.AssumedOff is not null)
         {
             return CommitMachine.DiscardLog(step, state, adopting.View);
         }

@@ -17,37 +17,29 @@ public sealed record DueClaim(string Peer, StoreInUse Store, long LogEpoch, long
 /// <para>While a store is in use, a granted claim is the only basis for half of the votes. A node that continued after
 /// a fencing or a clean shutdown would leave its peer in the record, and that peer could later claim it with an older
 /// log. Only an administrator's confirmation overrides that.</para>
-/// <para>A claim is no fencing. The fence basis has a mark for it in place of the peer's name, so the epoch starts with
+/// <para>A claim is no fencing. The fence basis does not list the peer as stopped, so the epoch starts with
 /// an unclean peer, as after the loss of one of three nodes.</para>
-/// <para>A grant counts only if this node has adopted no epoch since it asked, and the mark ends with the next epoch of
+/// <para>A grant counts only if this node has adopted no epoch since it asked, and it ends with the next epoch of
 /// both nodes. The record names both again only after such an epoch.</para>
 /// <para>While a change of <see cref="StoreInUse"/> is not known to be committed, neither a claim nor a fencing counts.
 /// The peer may be following the other rule.</para>
 /// </remarks>
 internal static class ClaimRules
 {
-    private const string MarkPrefix = "#claimed-from:";
-
-    /// <summary>Returns the entry of a fence basis for a granted claim.</summary>
-    public static string MarkOf(string peer) => MarkPrefix + peer;
-
-    /// <summary>True for an entry of a fence basis that stands for a granted claim.</summary>
-    public static bool IsMark(string entry) => entry.StartsWith(MarkPrefix, StringComparison.Ordinal);
-
     /// <summary>True if a fencing is not enough to form an epoch.</summary>
     public static bool IsNeeded(ReplicaState state) =>
         state.Log.Cib.Configuration.Property(StoreInUse.Option) is not null || IsChanging(state);
 
     /// <summary>Returns the entries of a fence basis that make up for a missing vote.</summary>
-    public static ValueList<string> EffectiveBasis(ReplicaState state, ValueList<string> basis)
+    public static ValueList<BasisEntry> EffectiveBasis(ReplicaState state, ValueList<BasisEntry> basis)
     {
         if (basis.IsEmpty || !IsNeeded(state))
         {
             return basis;
         }
 
-        var claimed = basis.Where(entry => IsMark(entry) && StoreOf(state) is not null).Select(LastHostRules.NodeOf);
-        var confirmed = basis.Where(entry => basis.Contains(LastHostRules.MarkOf(LastHostRules.NodeOf(entry))));
+        var claimed = basis.Nodes(Absence.Claimed).Where(_ => StoreOf(state) is not null).Select(BasisEntry.Stopped);
+        var confirmed = basis.Where(entry => basis.Has(Absence.Confirmed, entry.Node));
         return [.. claimed, .. confirmed];
     }
 
@@ -57,7 +49,7 @@ internal static class ClaimRules
     {
         var meta = state.Log.Meta;
         if (PresentVoters(state) is not [var self] || self != state.Local?.NodeId
-            || state is not { Disk: DiskState.Sound, IsLeaving: false } || meta.FenceBasis.Any(IsMark))
+            || state is not { Disk: DiskState.Sound, IsLeaving: false } || meta.FenceBasis.HasClaim)
         {
             return null;
         }
@@ -74,7 +66,7 @@ internal static class ClaimRules
 
     /// <summary>True if this node is alone in its epoch because of a claim.</summary>
     public static bool HasClaimed(ReplicaState state) =>
-        state.Phase is ReplicaPhase.Working working && working.FenceBasis.Any(IsMark);
+        state.Phase is ReplicaPhase.Working working && working.FenceBasis.HasClaim;
 
     /// <summary>Explains what a node with a due claim waits for.</summary>
     /// <param name="problem">Why its last attempt failed; empty if none has.</param>

@@ -22,7 +22,7 @@ public closed record ClusterMessage
     /// <param name="Seconds">The cluster clock in Unix seconds; 0 if the sender does not have it yet.</param>
     public sealed record Status(
         string View, string Incarnation, string ClusterId, long Promised, LogPosition Log, bool WasActive,
-        DiskState Disk, ValueList<string> FenceBasis, bool IsQuestion, long Seconds) : ClusterMessage;
+        DiskState Disk, ValueList<BasisEntry> FenceBasis, bool IsQuestion, long Seconds) : ClusterMessage;
 
     /// <summary>Asks the participants to promise a new epoch, like Raft's RequestVote.</summary>
     /// <param name="View">The key of the view.</param>
@@ -37,7 +37,7 @@ public closed record ClusterMessage
     /// epoch, a fenced node may have rejoined.</param>
     public sealed record Propose(
         string View, long Epoch, string ClusterId, ValueList<uint> Participants, ValueList<uint> Learners,
-        ValueList<string> FenceBasis, long BasisEpoch) : ClusterMessage;
+        ValueList<BasisEntry> FenceBasis, long BasisEpoch) : ClusterMessage;
 
     /// <summary>A vote for an epoch, sent once it is on disk: the sender will never join a lower epoch. It carries the
     /// end of the sender's log. It also names the proposer, because two nodes may propose the same epoch.</summary>

@@ -28,10 +28,10 @@ public static class ClusterMessageCodec
         {
             ClusterMessage.Status status => writer.Kind(1).Text(status.View).Text(status.Incarnation)
                 .Text(status.ClusterId).Number(status.Promised).Position(status.Log).Flag(status.WasActive)
-                .Kind((byte)status.Disk).Texts(status.FenceBasis).Flag(status.IsQuestion).Number(status.Seconds),
+                .Kind((byte)status.Disk).Basis(status.FenceBasis).Flag(status.IsQuestion).Number(status.Seconds),
             ClusterMessage.Propose propose => writer.Kind(2).Text(propose.View).Number(propose.Epoch)
                 .Text(propose.ClusterId).Nodes(propose.Participants).Nodes(propose.Learners)
-                .Texts(propose.FenceBasis).Number(propose.BasisEpoch),
+                .Basis(propose.FenceBasis).Number(propose.BasisEpoch),
             ClusterMessage.Promise promise => writer.Kind(3).Text(promise.View).Number(promise.Epoch)
                 .Number(promise.Proposer).Text(promise.Incarnation).Position(promise.Log),
             ClusterMessage.Refuse refuse => writer.Kind(4).Text(refuse.View).Number(refuse.Epoch)
@@ -131,11 +131,11 @@ public static class ClusterMessageCodec
             case 1:
                 return new ClusterMessage.Status(
                     from.Text(), from.Text(), from.Text(), from.Number(), ReadPosition(ref from), from.Flag(),
-                    ReadDisk(ref from), ReadTexts(ref from), from.Flag(), from.Number());
+                    ReadDisk(ref from), ReadBasis(ref from), from.Flag(), from.Number());
             case 2:
                 return new ClusterMessage.Propose(
                     from.Text(), from.Number(), from.Text(), ReadNodes(ref from), ReadNodes(ref from),
-                    ReadTexts(ref from), from.Number());
+                    ReadBasis(ref from), from.Number());
             case 3:
                 return new ClusterMessage.Promise(
                     from.Text(), from.Number(), from.Node(), from.Text(), ReadPosition(ref from));
@@ -188,11 +188,11 @@ public static class ClusterMessageCodec
         to.Number(entry.Index).Number(entry.Epoch).Text(entry.RequestId).Text(entry.Principal).Bytes(entry.Change)
             .Text(entry.Hash);
 
-    private static WireWriter Texts(this WireWriter to, Ha.InformationBase.Model.ValueList<string> texts) =>
-        to.List(texts, static (each, text) => each.Text(text));
+    private static WireWriter Basis(this WireWriter to, Ha.InformationBase.Model.ValueList<BasisEntry> basis) =>
+        to.List(basis, static (each, entry) => each.Text(entry.Encode()));
 
-    private static Ha.InformationBase.Model.ValueList<string> ReadTexts(ref WireReader from) =>
-        from.List(static (ref WireReader item) => item.Text());
+    private static Ha.InformationBase.Model.ValueList<BasisEntry> ReadBasis(ref WireReader from) =>
+        from.List(static (ref WireReader item) => BasisEntry.Decode(item.Text()));
 
     private static WireWriter Nodes(this WireWriter to, Ha.InformationBase.Model.ValueList<uint> nodes) =>
         to.List(nodes, static (each, node) => each.Number(node));

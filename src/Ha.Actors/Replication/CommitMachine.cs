@@ -71,7 +71,7 @@ internal static class CommitMachine
             .ToValueList();
         var start = new CibChange.StartEpoch(
             working.Epoch, members, (state.Quorum?.Nodes ?? []).Select(state.NameOf).ToValueList(),
-            state.NameOf(CoordinatorOf(state, working)), LastHostRules.WithoutMarks(working.FenceBasis),
+            state.NameOf(CoordinatorOf(state, working)), [.. working.FenceBasis.Nodes(Absence.Stopped)],
             ClusterClock.ClockOf(step, state));
         return AssignIndex(step, next, $"{StartPrefix}{working.Epoch}", step.Config.Self, CibCodec.Encode(start));
     }

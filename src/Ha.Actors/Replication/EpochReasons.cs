@@ -38,7 +38,8 @@ internal static class EpochReasons
     /// <param name="state">The replica's state.</param>
     /// <param name="answered">The members that sent a status and can write their log.</param>
     /// <param name="basis">The nodes that were fenced or shut down cleanly.</param>
-    public static string WithoutVotes(ReplicaState state, IReadOnlyCollection<uint> answered, ValueList<string> basis)
+    public static string WithoutVotes(
+        ReplicaState state, IReadOnlyCollection<uint> answered, ValueList<BasisEntry> basis)
     {
         var missing = VoteChecks.Missing(state, answered, basis);
         var names = string.Join(", ", missing);

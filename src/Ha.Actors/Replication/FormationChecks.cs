@@ -18,7 +18,7 @@ internal static class FormationChecks
         view.Key, step.Config.Incarnation, state.Log.Meta.ClusterId, state.Log.Meta.Promised, state.Log.Position,
         state.WasActive && !ExpectsLateNodes(step, state, view), state.Disk,
         state is { Disk: DiskState.Failed, HasStoppedAll: true } && !DiskFailureRules.IsNeededByPeers(state)
-            ? state.Log.Meta.FenceBasis.Add(step.Config.Self) : state.Log.Meta.FenceBasis,
+            ? state.Log.Meta.FenceBasis.Add(BasisEntry.Stopped(step.Config.Self)) : state.Log.Meta.FenceBasis,
         isQuestion,
         state.Clock is { } clock ? (long)(clock + step.Now).TotalSeconds : 0);
 
@@ -34,13 +34,14 @@ internal static class FormationChecks
         }
 
         var present = view.Members.Select(member => member.NodeId).Distinct().ToList();
+        var left = VoteChecks.CleanlyLeft(state).Select(BasisEntry.Stopped);
         return VoteChecks.Votes(state, present) >= VoteChecks.Quorum(state)
-            && !IsWhole(state, present, state.Log.Meta.FenceBasis.AddRange(VoteChecks.CleanlyLeft(state)));
+            && !IsWhole(state, present, state.Log.Meta.FenceBasis.AddRange(left));
     }
 
     // Returns true if an epoch of these nodes would have no voter fenced. A witness is never fenced.
-    public static bool IsWhole(ReplicaState state, List<uint> present, ValueList<string> basis) =>
-        UnfencedPairRules.AssumedIn(basis) is not null || basis.Any(ClaimRules.IsMark)
+    public static bool IsWhole(ReplicaState state, List<uint> present, ValueList<BasisEntry> basis) =>
+        basis.AssumedOff is not null || basis.HasClaim
         || VoteChecks.Missing(state, present, basis).All(name => Witnesses.Contains(state.Log.Cib.Configuration, name));
 
     // Returns true if the sender belongs to a different cluster. A node that has never adopted an epoch's base belongs
@@ -111,7 +112,7 @@ internal static class FormationChecks
     /// would win when they return. A number from the clock makes the log that was in use last win.</remarks>
     public static long NextEpoch(
         StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> voters,
-        ValueList<string> basis)
+        ValueList<BasisEntry> basis)
     {
         const long year2020 = 1_577_836_800;
         var statuses = gathering.Statuses.Values;
@@ -122,14 +123,14 @@ internal static class FormationChecks
             return next;
         }
 
-        if (UnfencedPairRules.AssumedIn(basis) is { } peer)
+        if (basis.AssumedOff is { } peer)
         {
             return UnfencedPairRules.AssumedEpoch(state, step.Config.Self, peer, next);
         }
 
         if (ClaimRules.IsNeeded(state))
         {
-            return basis.Any(ClaimRules.IsMark) ? next : Math.Max(next, UnfencedPairRules.Scaled(clock, next));
+            return basis.HasClaim ? next : Math.Max(next, UnfencedPairRules.Scaled(clock, next));
         }
 
         var hasFenced = statuses.Any(status => status.WasActive) && (VoteChecks.IsAtLeastHalf(

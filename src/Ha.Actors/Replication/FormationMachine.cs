@@ -119,9 +119,9 @@ internal static class FormationMachine
 
     /// <summary>Records that a node is confirmed to run no resources, and retries the formation with that node in the
     /// fence basis.</summary>
-    public static ReplicaState OnFenceBasis(StepContext step, ReplicaState state, string node)
+    public static ReplicaState OnFenceBasis(StepContext step, ReplicaState state, BasisEntry entry)
     {
-        if (node == step.Config.Self)
+        if (entry == BasisEntry.Stopped(step.Config.Self))
         {
             // A node that cannot write its log and has stopped all resources reports that in its status. Its peers then
             // need not wait for it or fence it.
@@ -134,12 +134,12 @@ internal static class FormationMachine
             };
         }
 
-        if (state.Log.Meta.FenceBasis.Contains(node))
+        if (state.Log.Meta.FenceBasis.Contains(entry))
         {
             return state;
         }
 
-        var meta = state.Log.Meta with { FenceBasis = state.Log.Meta.FenceBasis.Add(node) };
+        var meta = state.Log.Meta with { FenceBasis = state.Log.Meta.FenceBasis.Add(entry) };
         step.Write(new StoreWrite.SaveMeta(meta));
         var next = state with { Log = state.Log with { Meta = meta } };
         return next.Phase is ReplicaPhase.Gathering gathering ? Gather(step, next, gathering.View) : next;
@@ -365,13 +365,13 @@ internal static class FormationMachine
         var basis = gathering.Statuses.Values.Where(status => status.Log.Epoch == latest)
             .SelectMany(status => status.FenceBasis)
             .Concat(gathering.Statuses.Values.Any(status => status.WasActive) && state.Log.Meta.LogEpoch == latest
-                ? VoteChecks.CleanlyLeft(state)
+                ? VoteChecks.CleanlyLeft(state).Select(BasisEntry.Stopped)
                 : [])
-            .Where(name => !(ClaimRules.IsMark(name) ? answered : gathering.Statuses.Keys)
-                .Any(node => state.NameOf(node) == LastHostRules.NodeOf(name)))
-            .Concat(VoteChecks.StoppedWithoutDisk(state, gathering.Statuses, voters))
-            .Distinct(StringComparer.Ordinal)
-            .Order(StringComparer.Ordinal)
+            .Where(entry => !(entry.Kind == Absence.Claimed ? answered : gathering.Statuses.Keys)
+                .Any(node => state.NameOf(node) == entry.Node))
+            .Concat(VoteChecks.StoppedWithoutDisk(state, gathering.Statuses, voters).Select(BasisEntry.Stopped))
+            .Distinct()
+            .OrderBy(entry => entry.Kind).ThenBy(entry => entry.Node, StringComparer.Ordinal)
             .ToValueList();
         var isKnown = gathering.Statuses.Any(status => status.Value.Log.Epoch > 0 && !learners.Contains(status.Key));
         if (!VoteChecks.MayForm(state, voters, basis) && !VoteChecks.HasAllVoters(state, answered, isKnown))
@@ -407,7 +407,7 @@ internal static class FormationMachine
     private static ReplicaState Propose(
         StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered,
         ValueList<uint> learners,
-        ValueList<string> basis)
+        ValueList<BasisEntry> basis)
     {
         Must.Hold(state.Disk != DiskState.Failed);
         Must.Hold(!learners.Contains(state.Local!.Value.NodeId) || RoleChecks.HasRestricted(state));
@@ -430,7 +430,7 @@ internal static class FormationMachine
     /// ones proceed.</summary>
     private static ReplicaState AskForFencing(
         StepContext step, ReplicaState state, ReplicaPhase.Gathering gathering, List<uint> answered,
-        ValueList<string> basis)
+        ValueList<BasisEntry> basis)
     {
         // A node that is in the view but is silent or cannot write, or whose host is up without a daemon, may be
         // restarting. Give it time before fencing it. That time begins again when a host boots, or a slow fence device

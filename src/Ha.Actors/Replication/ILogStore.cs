@@ -67,7 +67,7 @@ public readonly record struct LogHash(string Hex)
 /// <param name="FenceBasis">The nodes that were fenced, confirmed off or shut down cleanly, and have not joined an
 /// epoch since. The store discards the list after a reboot.</param>
 public sealed record LogMeta(
-    string ClusterId, long Promised, long LogEpoch, long Commit, ValueList<string> FenceBasis)
+    string ClusterId, long Promised, long LogEpoch, long Commit, ValueList<BasisEntry> FenceBasis)
 {
     /// <summary>The metadata of a node that has never promised an epoch.</summary>
     public static LogMeta Empty { get; } = new("", 0, 0, 0, []);

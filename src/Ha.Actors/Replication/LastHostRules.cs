@@ -8,47 +8,31 @@ namespace Ha.Actors.Replication;
 /// fence devices report it as off. That half has joined no epoch since, so its log is older and it cannot fence. A
 /// clean shutdown in the log is not enough: after a shutdown of all nodes, each could start alone in turn, and the
 /// second would lack the first one's changes.</para>
-/// <para>Less than half may continue if an administrator has confirmed that every other voter is off. The fence basis
-/// has a mark for each such node, which older releases take for an unknown name. A majority that is switched on again
-/// and cannot reach these nodes fences them first. With watchdog fencing it would only wait, so marks do not count
-/// there.</para>
+/// <para>Less than half may continue if an administrator has confirmed that every other voter is off. A majority that
+/// is switched on again and cannot reach these nodes fences them first. With watchdog fencing it would only wait, so
+/// confirmations do not count there.</para>
 /// </remarks>
 internal static class LastHostRules
 {
-    private const string MarkPrefix = "#confirmed-off:";
-
-    /// <summary>Returns the entry of a fence basis for an administrator's confirmation.</summary>
-    public static string MarkOf(string node) => MarkPrefix + node;
-
-    /// <summary>Returns the node that an entry of a fence basis is about.</summary>
-    public static string NodeOf(string entry) =>
-        entry.StartsWith('#') ? entry[(entry.IndexOf(':', StringComparison.Ordinal) + 1)..] : entry;
-
-    /// <summary>Returns a fence basis without its marks.</summary>
-    public static ValueList<string> WithoutMarks(ValueList<string> basis) =>
-        [.. basis.Where(one => NodeOf(one) == one)];
-
     /// <summary>True if confirmations can replace the votes of a majority in this cluster.</summary>
     public static bool AcceptsConfirmations(Cib cib) => WatchdogPromise.ConfiguredTimeout(cib.Configuration) is null
         && cib.Status.Nodes.All(node => WatchdogPromise.Of(node) is null);
 
     /// <summary>True if an administrator has confirmed that all voters but these nodes are off.</summary>
     public static bool AreOthersConfirmed(
-        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> basis) =>
+        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<BasisEntry> basis) =>
         VoteChecks.Votes(state, nodes) > 0
-        && VoteChecks.Missing(state, nodes, []).All(name => basis.Contains(name) && basis.Contains(MarkOf(name)))
+        && VoteChecks.Missing(state, nodes, []).All(one => basis.HasStopped(one) && basis.Has(Absence.Confirmed, one))
         && AcceptsConfirmations(CommitMachine.CibWithUncommitted(state));
 
     /// <summary>Returns the fence basis that remains once these nodes have adopted an epoch. A node that has promised
     /// it is running again, and a confirmation is used up when enough votes have returned.</summary>
-    public static ValueList<string> BasisAfter(ReplicaState state, IEnumerable<uint> promised, ValueList<string> basis)
+    public static ValueList<BasisEntry> BasisAfter(
+        ReplicaState state, IEnumerable<uint> promised, ValueList<BasisEntry> basis)
     {
         var (nodes, present) = (promised.ToList(), promised.Select(state.NameOf).ToHashSet(StringComparer.Ordinal));
         var isMinority = !VoteChecks.IsAtLeastHalf(state, VoteChecks.Votes(state, nodes));
-        return
-        [
-            .. basis.Where(entry => !present.Contains(NodeOf(entry)) && (isMinority || entry != MarkOf(NodeOf(entry)))),
-        ];
+        return [.. basis.Where(one => !present.Contains(one.Node) && (isMinority || one.Kind != Absence.Confirmed))];
     }
 
     /// <summary>Returns the nodes for which a device's answer "off" lets this newly started daemon continue.</summary>

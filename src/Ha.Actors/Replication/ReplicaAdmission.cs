@@ -165,7 +165,7 @@ public sealed partial class ReplicaActor
 
         var facts = new AdmissionFacts(
             RanBeside: _lastHeard.GetValueOrDefault(id)?.IsAfterBoot(applicant.Uptime, Context.Now) is true,
-            IsBeingFenced: state.Log.Meta.FenceBasis.Contains(node)
+            IsBeingFenced: state.Log.Meta.FenceBasis.HasStopped(node)
                 || _unloggedFencing.Any(one => one.Target == node && one.State != FencingState.Failed),
             state.WasActive);
         return AdmissionRules.Decide(cib, node, id, applicant, facts);

@@ -64,9 +64,9 @@ public static class ReplicaMachine
                 OnConfirmedOff(step, state, node),
             ReplicaInput.FenceBasisConfirmed { IsAssumed: true, Node: var peer } =>
                 UnfencedPairMachine.OnAssumedOff(step, state, peer),
-            ReplicaInput.FenceBasisConfirmed confirmed => WithFenceBasis(step, state, [confirmed.Node]),
+            ReplicaInput.FenceBasisConfirmed off => WithFenceBasis(step, state, [BasisEntry.Stopped(off.Node)]),
             ReplicaInput.ClaimGranted { Claim: var claim } => !ClaimRules.Accepts(state, claim) ? state
-                : WithFenceBasis(step, state, [ClaimRules.MarkOf(claim.Peer)]),
+                : WithFenceBasis(step, state, [new(Absence.Claimed, claim.Peer)]),
             _ => OnTime(step, state),
         };
         next = DiskFailureRules.Recount(next, now);
@@ -198,7 +198,7 @@ public static class ReplicaMachine
         // the group.
         var members = state.Members.Where(member => quorum.Nodes.Contains(member.NodeId)).ToValueList();
         var needsEngine = step.Config.UsesCorosync
-            && UnfencedPairRules.AssumedIn(state.Log.Meta.FenceBasis) is not null;
+            && state.Log.Meta.FenceBasis.AssumedOff is not null;
         var isQuorate = quorum.IsQuorate || (!needsEngine && VoteChecks.MayFormWithFenceBasis(state, members));
         var key = $"{ring}|{string.Join(',', members.Select(member => $"{member.NodeId}:{member.ProcessId}"))}";
         var view = new LinkView(key, members, isQuorate);
@@ -226,28 +226,28 @@ public static class ReplicaMachine
         state.Phase is ReplicaPhase.Minority { View: var view } && view.Key == status.View
         && status.Log.Epoch >= state.Log.Meta.LogEpoch && !FormationChecks.IsFromOtherCluster(state, status)
         && VoteChecks.Missing(state, view.Members.Select(member => member.NodeId), []) is var missing
-        && !missing.IsEmpty && missing.All(status.FenceBasis.Contains)
-            ? WithFenceBasis(step, state, status.FenceBasis.Where(one => missing.Contains(LastHostRules.NodeOf(one))))
+        && !missing.IsEmpty && missing.All(name => status.FenceBasis.HasStopped(name))
+            ? WithFenceBasis(step, state, status.FenceBasis.Where(one => missing.Contains(one.Node)))
             : state;
 
     // A confirmation replaces an assumption, and the next epoch accepts changes again.
     private static ReplicaState OnConfirmedOff(StepContext step, ReplicaState state, string node)
     {
         var meta = state.Log.Meta;
-        if (UnfencedPairRules.AssumedIn(meta.FenceBasis) != node)
+        if (meta.FenceBasis.AssumedOff != node)
         {
-            return WithFenceBasis(step, state, [node, LastHostRules.MarkOf(node)]);
+            return WithFenceBasis(step, state, [BasisEntry.Stopped(node), new(Absence.Confirmed, node)]);
         }
 
-        var proven = meta with { FenceBasis = [node] };
+        var proven = meta with { FenceBasis = [BasisEntry.Stopped(node)] };
         step.Write(new StoreWrite.SaveMeta(proven));
         var next = state with { Log = state.Log with { Meta = proven } };
         return next.Phase.CurrentView is { IsQuorate: true } view
             ? FormationMachine.Gather(step, next, view) : UpdateView(step, next);
     }
 
-    private static ReplicaState WithFenceBasis(StepContext step, ReplicaState state, IEnumerable<string> entries) =>
-        UpdateView(step, entries.Aggregate(state, (next, entry) => FormationMachine.OnFenceBasis(step, next, entry)));
+    private static ReplicaState WithFenceBasis(StepContext step, ReplicaState state, IEnumerable<BasisEntry> added) =>
+        UpdateView(step, added.Aggregate(state, (next, entry) => FormationMachine.OnFenceBasis(step, next, entry)));
 
     private static ReplicaState OnMessage(StepContext step, ReplicaState state, ReplicaInput.Received received)
     {

@@ -110,7 +110,7 @@ public closed record ReplicaPhase
     /// phase.</summary>
     public sealed record Promising(
         LinkView View, long Epoch, uint Proposer, ValueList<uint> Participants, ValueList<uint> Learners,
-        ValueList<string> FenceBasis,
+        ValueList<BasisEntry> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, TimeSpan Since) : ReplicaPhase
     {
         /// <summary>On the proposer, the higher epoch that it proposed after a refusal; 0 if there is none.</summary>
@@ -143,7 +143,7 @@ public closed record ReplicaPhase
     /// the base.</param>
     /// <param name="Since">The time of the last progress in this phase.</param>
     public sealed record Adopting(
-        LinkView View, long Epoch, ValueList<string> FenceBasis,
+        LinkView View, long Epoch, ValueList<BasisEntry> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, uint Leader, uint BaseNode,
         LogPosition Base, TransferProgress? Received, bool HasAdopted, ImmutableSortedSet<uint> Adopted, bool HasMissed,
         TimeSpan Since) : ReplicaPhase
@@ -171,7 +171,7 @@ public closed record ReplicaPhase
     /// <param name="Start">The epoch's first entry once it is committed; null before that. Invariant: the node is
     /// active only while this is set.</param>
     public sealed record Working(
-        LinkView View, long Epoch, ValueList<string> FenceBasis,
+        LinkView View, long Epoch, ValueList<BasisEntry> FenceBasis,
         ImmutableSortedDictionary<uint, ClusterMessage.Promise> Promises, ImmutableSortedSet<uint> Adopted,
         ImmutableSortedDictionary<uint, ClusterMessage.Persisted> Persisted, uint Leader, long AssignedIndex,
         LogHash AssignedHash, ImmutableSortedSet<string> InFlight, CibChange.StartEpoch? Start) : ReplicaPhase
@@ -310,7 +310,7 @@ public sealed record ReplicaState
     public bool HasHandedOver { get; init; }
 
     /// <summary>The fence basis that stays on disk until the adopted base has been written.</summary>
-    public ValueList<string> FormerFenceBasis { get; init; } = [];
+    public ValueList<BasisEntry> FormerFenceBasis { get; init; } = [];
 
     /// <summary>True once this daemon has sent the change that records its clean shutdown. The other nodes may be
     /// continuing without its vote, so it no longer fences them to form an epoch.</summary>

@@ -67,8 +67,10 @@ internal static class RoleChecks
         return message switch
         {
             ClusterMessage.Status { Promised: > MaxEpoch } or ClusterMessage.Refuse { Promised: > MaxEpoch } => null,
-            ClusterMessage.Status status =>
-                status with { FenceBasis = status.FenceBasis.Contains(name) ? [name] : [], Seconds = 0 },
+            ClusterMessage.Status status => status with
+            {
+                FenceBasis = status.FenceBasis.HasStopped(name) ? [BasisEntry.Stopped(name)] : [], Seconds = 0,
+            },
             ClusterMessage.Operation operation =>
                 IsOwnStatus(state, sender, operation) ? operation with { Principal = name } : null,
             ClusterMessage.Promise or ClusterMessage.Refuse or ClusterMessage.Transfer or ClusterMessage.Adopted

@@ -298,7 +298,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
                 "commit_index" => meta with { Commit = long.Parse(value, CultureInfo.InvariantCulture) },
                 "fence_basis" => meta with
                 {
-                    FenceBasis = value.Split(',', StringSplitOptions.RemoveEmptyEntries).ToValueList(),
+                    FenceBasis = [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(BasisEntry.Decode)],
                 },
                 _ => meta,
             };
@@ -322,7 +322,7 @@ public sealed class SqliteLogStore(string path) : ILogStore, IDisposable
         ("$epoch", meta.LogEpoch.ToString(CultureInfo.InvariantCulture)),
         ("$commit", meta.Commit.ToString(CultureInfo.InvariantCulture)),
         ("$boot", Boot),
-        ("$basis", string.Join(',', meta.FenceBasis)));
+        ("$basis", string.Join(',', meta.FenceBasis.Select(entry => entry.Encode()))));
 
     private void PutSnapshot(LogSnapshot snapshot, SqliteTransaction transaction) => Run(
         transaction,

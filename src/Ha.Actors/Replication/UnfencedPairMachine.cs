@@ -33,6 +33,6 @@ internal static class UnfencedPairMachine
         }
 
         step.Log(LogLevel.WarningLevel, EpochReasons.ContinuingAlone(peer));
-        return FormationMachine.OnFenceBasis(step, state, UnfencedPairRules.MarkOf(peer));
+        return FormationMachine.OnFenceBasis(step, state, new BasisEntry(Absence.Assumed, peer));
     }
 }

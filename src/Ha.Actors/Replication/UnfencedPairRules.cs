@@ -7,9 +7,9 @@ namespace Ha.Actors.Replication;
 /// <summary>Decides how one node of an <see cref="UnfencedPair"/> continues without proof that its peer is off. Pure
 /// functions.</summary>
 /// <remarks>
-/// <para>Its fence basis has a mark for the peer in place of the peer's name. Both nodes can have such an epoch at the
+/// <para>Its fence basis lists the peer as assumed off, and not as stopped. Both nodes can have such an epoch at the
 /// same time. When they meet, the log of the higher epoch wins as always, and the other is discarded.</para>
-/// <para>That loses no acknowledged change of the configuration, for three reasons. An epoch with a mark accepts none.
+/// <para>That loses no acknowledged change of the configuration, for three reasons. Such an epoch accepts none.
 /// A change in an epoch of both nodes is in both logs. And an epoch of one node that has proof gets a number far above
 /// any that the peer can reach by itself.</para>
 /// <para>A node that has promised such a number, and has not adopted its log, must not continue alone. Its next epoch
@@ -17,8 +17,6 @@ namespace Ha.Actors.Replication;
 /// </remarks>
 internal static class UnfencedPairRules
 {
-    private const string MarkPrefix = "#assumed-off:";
-
     // The lead of the node that has a promoted instance. Its log has the later records of a database.
     private const long PrimaryLead = 1000;
     private const long UnadoptedLimit = 2 * PrimaryLead;
@@ -27,28 +25,22 @@ internal static class UnfencedPairRules
     // Numbers from the clock in seconds stay below this until the year 5000.
     private const long LowestScaledEpoch = 100_000_000_000;
 
-    /// <summary>Returns the entry of a fence basis for a peer that is only assumed to be off.</summary>
-    public static string MarkOf(string node) => MarkPrefix + node;
-
-    /// <summary>Returns the peer that a fence basis assumes to be off, or null.</summary>
-    public static string? AssumedIn(ValueList<string> basis) =>
-        basis.FirstOrDefault(entry => entry.StartsWith(MarkPrefix, StringComparison.Ordinal))?[MarkPrefix.Length..];
-
     /// <summary>Returns what the active epoch assumes, or null.</summary>
     public static Assumption? AssumptionOf(ReplicaState state) =>
-        state.Phase is ReplicaPhase.Working { Start: { } start } working && AssumedIn(working.FenceBasis) is { } peer
+        state.Phase is ReplicaPhase.Working { Start: { } start } working && working.FenceBasis.AssumedOff is { } peer
             ? new Assumption(peer, start.At) : null;
 
     /// <summary>True if these nodes may form an epoch because the only missing voter is assumed to be off.</summary>
-    public static bool MayFormAlone(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> basis) =>
-        VoteChecks.Missing(state, nodes, []) is [var peer] && AssumedIn(basis) == peer && HasPromisedLog(state);
+    public static bool MayFormAlone(
+        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<BasisEntry> basis) =>
+        VoteChecks.Missing(state, nodes, []) is [var peer] && basis.AssumedOff == peer && HasPromisedLog(state);
 
     /// <summary>Returns the peer that this node may now assume to be off, or null.</summary>
     public static string? PeerToAssumeOff(ReplicaState state)
     {
         if (state is not { Phase: ReplicaPhase.Gathering, Quorum: { IsQuorate: true, Nodes: [var self] } }
             || !UnfencedPair.IsOn(state.Log.Cib.Configuration) || !HasPromisedLog(state)
-            || AssumedIn(state.Log.Meta.FenceBasis) is not null
+            || state.Log.Meta.FenceBasis.AssumedOff is not null
             || state is not { Disk: DiskState.Sound, HasHandedOver: false, IsLeaving: false })
         {
             return null;
@@ -63,7 +55,7 @@ internal static class UnfencedPairRules
     /// <summary>Returns the position that a promise reports. After an epoch without proof it claims no commit, because
     /// the base may lack what that epoch committed.</summary>
     public static LogPosition PromisedPosition(ReplicaLog log) =>
-        AssumedIn(log.Meta.FenceBasis) is null ? log.Position : log.Position with { Commit = 0 };
+        log.Meta.FenceBasis.AssumedOff is null ? log.Position : log.Position with { Commit = 0 };
 
     /// <summary>True if the peer gets a snapshot of the committed state. That replaces its log in one write, so it can
     /// continue alone at any moment in which the link fails again.</summary>

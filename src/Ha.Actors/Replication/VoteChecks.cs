@@ -87,7 +87,7 @@ internal static class VoteChecks
     /// <summary>Returns true if these nodes may form an epoch. They need a majority, or exactly half of the votes with
     /// all other voters in the fence basis. Half is safe even if the fenced nodes reboot at once: they cannot form a
     /// majority without one of these nodes, so every later epoch includes this epoch's commits.</summary>
-    public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
+    public static bool MayForm(ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<BasisEntry> fenceBasis)
     {
         var (proven, latest) = VotesOfLog(state);
         fenceBasis = ClaimRules.EffectiveBasis(state, fenceBasis);
@@ -110,7 +110,7 @@ internal static class VoteChecks
         && VotesOfLog(state).Latest is var latest && IsAtLeastHalf(latest, Votes(latest, nodes));
 
     private static bool HasVotesToForm(
-        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<string> fenceBasis)
+        ReplicaState state, IReadOnlyCollection<uint> nodes, ValueList<BasisEntry> fenceBasis)
     {
         var own = Votes(state, nodes);
         if (own >= Quorum(state))
@@ -123,7 +123,7 @@ internal static class VoteChecks
             return LastHostRules.AreOthersConfirmed(state, nodes, fenceBasis);
         }
 
-        return UnfencedPairRules.AssumedIn(fenceBasis) is null
+        return fenceBasis.AssumedOff is null
             ? Missing(state, nodes, fenceBasis).IsEmpty : UnfencedPairRules.MayFormAlone(state, nodes, fenceBasis);
     }
 
@@ -233,27 +233,28 @@ internal static class VoteChecks
         ReplicaState state, ImmutableSortedDictionary<uint, ClusterMessage.Status> statuses, List<uint> voters) =>
         statuses
             .Where(status => status.Value.Disk == DiskState.Failed
-                && status.Value.FenceBasis.Contains(state.NameOf(status.Key))
+                && status.Value.FenceBasis.HasStopped(state.NameOf(status.Key))
                 && !MayBeExcludedBy(state, voters, status.Value.FenceBasis)
                 && voters.Any(voter => IsAtLeastAsUpToDate(statuses[voter].Log, status.Value.Log)))
             .Select(status => state.NameOf(status.Key));
 
     /// <summary>Returns true if another node's fence basis may let it form an epoch that has none of these nodes. That
     /// is impossible if they are a majority.</summary>
-    public static bool MayBeExcludedBy(ReplicaState state, List<uint> nodes, ValueList<string> fenceBasis) =>
+    public static bool MayBeExcludedBy(ReplicaState state, List<uint> nodes, ValueList<BasisEntry> fenceBasis) =>
         Votes(state, nodes) < Quorum(state)
         && nodes.Select(state.NameOf).Any(name => VotesOf(state, name) > 0
-            && (fenceBasis.Contains(name) || fenceBasis.Contains(ClaimRules.MarkOf(name))));
+            && (fenceBasis.HasStopped(name) || fenceBasis.Has(Absence.Claimed, name)));
 
     public static bool IsAtLeastAsUpToDate(LogPosition own, LogPosition other) =>
         own.Epoch > other.Epoch || (own.Epoch == other.Epoch && own.Index >= other.Index);
 
     /// <summary>Returns the voters that are neither among these nodes nor in the fence basis.</summary>
-    public static ValueList<string> Missing(ReplicaState state, IEnumerable<uint> nodes, ValueList<string> fenceBasis)
+    public static ValueList<string> Missing(
+        ReplicaState state, IEnumerable<uint> nodes, ValueList<BasisEntry> fenceBasis)
     {
         var names = nodes.Select(state.NameOf).ToHashSet(StringComparer.Ordinal);
         return Voters(state)
-            .Where(voter => voter.Value > 0 && !names.Contains(voter.Key) && !fenceBasis.Contains(voter.Key))
+            .Where(voter => voter.Value > 0 && !names.Contains(voter.Key) && !fenceBasis.HasStopped(voter.Key))
             .Select(voter => voter.Key)
             .ToValueList();
     }

@@ -15,7 +15,7 @@ public sealed class SqliteLogStoreTests : IDisposable
     [Fact]
     public async Task What_was_written_is_read_again()
     {
-        var meta = new LogMeta("cluster", 4, 3, 2, ["beta"]);
+        var meta = new LogMeta("cluster", 4, 3, 2, [BasisEntry.Stopped("beta"), new(Absence.Confirmed, "beta")]);
         await Fill(5, meta);
         var opened = Assert.IsType<LogOpening.Opened>(await Reopen());
         Assert.Equal(meta, opened.Meta);
@@ -25,7 +25,7 @@ public sealed class SqliteLogStoreTests : IDisposable
     [Fact]
     public async Task Every_test_write_reaches_the_file_and_leaves_the_log_unchanged()
     {
-        var meta = new LogMeta("cluster", 4, 3, 0, ["beta"]);
+        var meta = new LogMeta("cluster", 4, 3, 0, [BasisEntry.Stopped("beta")]);
         await Fill(5, meta);
         using (var store = new SqliteLogStore(Path))
         {
@@ -43,6 +43,17 @@ public sealed class SqliteLogStoreTests : IDisposable
     }
 
     [Theory]
+    [InlineData("n2", Absence.Stopped)]
+    [InlineData("#confirmed-off:n2", Absence.Confirmed)]
+    [InlineData("#assumed-off:n2", Absence.Assumed)]
+    [InlineData("#claimed-from:n2", Absence.Claimed)]
+    public void A_fence_basis_is_written_as_release_1_1_reads_it(string text, Absence kind)
+    {
+        Assert.Equal(text, new BasisEntry(kind, "n2").Encode());
+        Assert.Equal(new BasisEntry(kind, "n2"), BasisEntry.Decode(text));
+    }
+
+    [Theory]
     [InlineData("first", 1)]
     [InlineData("second", 0)]
     public async Task A_fence_basis_is_valid_only_in_the_boot_that_wrote_it(string boot, int count)
@@ -50,7 +61,7 @@ public sealed class SqliteLogStoreTests : IDisposable
         using (var first = new SqliteLogStore(Path) { Boot = "first" })
         {
             await first.Open(default);
-            await first.SaveMeta(new LogMeta("cluster", 4, 3, 0, ["beta"]), default);
+            await first.SaveMeta(new LogMeta("cluster", 4, 3, 0, [BasisEntry.Stopped("beta")]), default);
         }
 
         using var store = new SqliteLogStore(Path) { Boot = boot };
