@@ -47,7 +47,7 @@ public sealed class LossForecast(Configuration configuration, ValueList<LinkNode
 
         var state = ReplicaMachine.Start(new ReplicaLog { Cib = _cib }, "", TimeSpan.Zero) with { Nodes = nodes };
         var remaining = nodes.Select(node => node.NodeId).Where(id => !lost.Contains(state.NameOf(id))).ToList();
-        if (!VoteChecks.MayForm(state, remaining, lost))
+        if (!VoteChecks.MayForm(state, remaining, [.. lost.Select(BasisEntry.Stopped)]))
         {
             return LossOutcome.Minority;
         }

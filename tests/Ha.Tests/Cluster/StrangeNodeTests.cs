@@ -124,7 +124,7 @@ public sealed class StrangeNodeTests
 
     [Fact]
     public void Hosts_that_left_in_order_are_named_where_their_votes_are_missing() => Assert.Contains(
-        "Start ha on n2 or n3", EpochReasons.WithoutVotes(Started(3)[1].State, [1], ["n2", "n3"]), StringComparison.Ordinal);
+        "Start ha on n2 or n3", EpochReasons.WithoutVotes(Started(3)[1].State, [1], [BasisEntry.Stopped("n2"), BasisEntry.Stopped("n3")]), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("alpha", 1, "")]
