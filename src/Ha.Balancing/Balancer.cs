@@ -32,6 +32,9 @@ public sealed record Balancer
     /// <summary>The maximum number of servers in a file. It limits the health checks that a host runs.</summary>
     public const int MaxServersInAll = 512;
 
+    /// <summary>The maximum number of client networks of one balancer.</summary>
+    public const int MaxClients = 256;
+
     /// <summary>The name under which the fallback server is shown.</summary>
     public const string FallbackName = "fallback";
 
@@ -43,6 +46,9 @@ public sealed record Balancer
 
     /// <summary>True for UDP, false for TCP.</summary>
     public bool IsUdp { get; init; }
+
+    /// <summary>The networks that may connect; empty for all.</summary>
+    public ValueList<IPNetwork> Clients { get; init; }
 
     /// <summary>How packets reach the servers.</summary>
     public Forwarding Forward { get; init; }

@@ -23,7 +23,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
         },
         CheckFile = BalancerSection.Check,
         Section = BalancerSection.InClusterFile,
-        InspectHost = static (parameters, _, _) => Task.FromResult(HostFindings(parameters).ToValueList()),
+        InspectHost = static async (parameters, _, _) => [.. HostFindings(parameters, await InputFirewall.OfHost())],
     };
 
     private const string TablePrefix = "ha_lb_";
@@ -109,7 +109,7 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
     private static (int Code, string Reason) Outcome(string error) =>
         (error.Length == 0 ? OcfExit.Ok : OcfExit.Failed, error);
 
-    private static IEnumerable<HostFinding> HostFindings(ValueMap<string> parameters)
+    private static IEnumerable<HostFinding> HostFindings(ValueMap<string> parameters, InputFirewall firewall)
     {
         if (Nftables.Program is null)
         {
@@ -118,6 +118,11 @@ public sealed class BalancerAgent(AgentContext context) : IResourceAgents, IRead
 
         if (BalancerParameters.Read("", parameters).Balancer is { } balancer)
         {
+            if (firewall.Problem(balancer, Restriction.OfHost) is var (text, fix))
+            {
+                yield return new HostFinding(InputFirewall.Code, text, fix);
+            }
+
             foreach (var problem in CheckScripts.Problems(balancer))
             {
                 yield return new HostFinding("HA2214", $"the health check would fail for every backend server that uses it: {problem}", "correct check.command, or install the script on every node");

@@ -65,8 +65,7 @@ internal static class BalancerParameters
                 continue;
             }
 
-            if ((key.Kind == ValueKind.Object ? HoconDocument.ParseText(text).Root : HoconWriter.Text(text))
-                is not { } value)
+            if (ValueOf(key.Kind, text) is not { } value)
             {
                 var error = new ParameterError(
                     NameOf(key.Name), $"{NameOf(key.Name)} has a syntax error: its value is not valid HOCON (the syntax of cluster.conf)",
@@ -83,6 +82,13 @@ internal static class BalancerParameters
             .Select(item => new ParameterError(NameIn(item.Message, id), item.Message, item.Fix));
         return (balancer, errors.ToValueList());
     }
+
+    private static HoconValue? ValueOf(ValueKind kind, string text) => kind switch
+    {
+        ValueKind.Object => HoconDocument.ParseText(text).Root,
+        ValueKind.List when text.StartsWith('[') => (HoconDocument.ParseText($"list = {text}").Root as HoconObject)?.Get("list"),
+        _ => HoconWriter.Text(text),
+    };
 
     // The reader's messages name a key by its path, such as web.servers.a.address.
     private static string NameIn(string message, string id) => NameOf(

@@ -51,6 +51,7 @@ internal static class BalancerReader
             Id = id,
             Listen = listen ?? new IPEndPoint(IPAddress.None, 0),
             IsUdp = isUdp,
+            Clients = ClientsOf(scope, listen),
             Forward = scope.Keyword("forward", "direct", "nat", "full-nat") switch
             {
                 "direct" => Forwarding.Direct,
@@ -124,6 +125,33 @@ internal static class BalancerReader
         }
 
         return (listen, parts is [_, "udp"]);
+    }
+
+    private static ValueList<IPNetwork> ClientsOf(FileScope scope, IPEndPoint? listen)
+    {
+        var texts = scope.Texts("clients");
+        if (texts.Count > Balancer.MaxClients || scope.Raw("clients") is HoconArray { Items.Count: 0 })
+        {
+            ReportError(
+                scope, "clients", $"{scope.Join("clients")} has {texts.Count} networks, but needs 1 to {Balancer.MaxClients}",
+                "list the clients' networks, or remove the setting to admit all clients");
+        }
+
+        var networks = new List<IPNetwork>();
+        foreach (var text in texts.Take(Balancer.MaxClients))
+        {
+            if (AddressText.ParseNetwork(text) is { } network
+                && (listen is null || listen.AddressFamily == network.BaseAddress.AddressFamily))
+            {
+                networks.Add(network);
+            }
+            else
+            {
+                ReportInvalid(scope, "clients", text, "write an address or a network of the same IP version as 'listen', such as \"10.0.0.0/8\"");
+            }
+        }
+
+        return [.. networks];
     }
 
     private static void CheckCombinations(FileScope scope, Balancer balancer)

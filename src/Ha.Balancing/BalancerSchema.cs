@@ -11,6 +11,7 @@ internal static class BalancerSchema
     public static SchemaSection Balancer { get; } = new("balancers.ID", "A load balancer. In a cluster, ha automatically creates a resource named ID for it, in a clone named ID-clone",
     [
         Of("listen", ValueKind.Text, "", "Address, port and protocol of the service, such as \"192.0.2.100:80/tcp\" or \"[2001:db8::100]:53/udp\"; required"),
+        Of("clients", ValueKind.List, "", "The networks that may connect, such as [\"10.0.0.0/8\"]; at most 256. By default all, but the balancer is refused if the host's input chain restricts the clients"),
         new("forward", ValueKind.Word, "full-nat", "How packets are forwarded to the backend servers. direct: direct routing; nat: destination NAT; full-nat: destination and source NAT", ["direct", "nat", "full-nat"]),
         Of("servers", ValueKind.Object, "", "The backend servers, by name; at most 64"),
         Of("servers-of", ValueKind.Text, "", "ID of a resource, usually a clone; the cluster nodes that run it become the backend servers. Traffic goes to the address that a node uses for cluster communication, "

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
 using Ha.Resources.Agents;
 using Ha.Resources.Linux.Distributions;
 using Ha.Resources.Linux.Processes;
@@ -25,6 +26,9 @@ internal static class Nftables
     private const int TableAttribute = 1;
     private const int SetNameAttribute = 2;
     private const int ChainNameAttribute = 3;
+
+    // About 50,000 rules.
+    private const int MaxRulesetBytes = 16 * 1024 * 1024;
 
     private static readonly string[] s_places = ["/usr/sbin/nft", "/sbin/nft", "/usr/bin/nft"];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
@@ -54,6 +58,13 @@ internal static class Nftables
 
         return error;
     }
+
+    /// <summary>Returns the host's tables, chains and rules in nft's JSON; none if they cannot be read.</summary>
+    public static async Task<JsonArray> ListRuleset() =>
+        Program is { } program && await ChildProcess.Run(
+            program, [program, "--json", "--terse", "list", "ruleset"], new Dictionary<string, string>(), "", s_timeout,
+            CancellationToken.None, MaxRulesetBytes) is { ExitCode: 0, Output.Length: > 0 and < MaxRulesetBytes } end
+            ? JsonNode.Parse(end.Output)!["nftables"]!.AsArray() : [];
 
     /// <summary>Returns the tables of both families. A kernel without nftables has none, and neither has a process
     /// that is not permitted to create one.</summary>

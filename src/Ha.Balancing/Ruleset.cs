@@ -80,6 +80,7 @@ internal sealed class Ruleset
     {
         (_table, _balancer) = (table, balancer);
         _servers = [.. servers.Where(status => status.Server.Target is not null)];
+        AddClientFilter();
         if (balancer.Forward == Forwarding.Direct)
         {
             AddDirectRouting();
@@ -138,6 +139,21 @@ internal sealed class Ruleset
         return string.Concat(chains.Except(_chains).Where(IsOurs).Select(name => $"delete chain {_table} {name}\n")
             .Concat(sets.Except(_sets).Where(IsOurs).Select(name => $"delete set {_table} {name}\n"))
             .Concat(counters.Except(_counters).Where(IsOurs).Select(name => $"delete counter {_table} {name}\n")));
+    }
+
+    // It comes before the counters, so that a refused client is not taken for lost traffic.
+    private void AddClientFilter()
+    {
+        if (!_balancer.Clients.IsEmpty)
+        {
+            Rule(First("prerouting"), $"{ToService} iif != lo jump admit");
+            foreach (var network in _balancer.Clients)
+            {
+                Rule("admit", $"{Ip} saddr {network} return");
+            }
+
+            Rule("admit", "drop");
+        }
     }
 
     private void AddDirectRouting()

@@ -58,6 +58,10 @@ internal static class FeatureLevels
             from pair in variants.Pairs
             where IsNewSpelling(pair.Name, pair.Value!)
             select $"{variants.Primitive.Id} {pair.Name} {pair.Value}")),
+        new("the setting 'clients' of a load balancer", 5, Adds(configuration =>
+            from balancer in BalancerReport.Configured(configuration)
+            where balancer.Parameters.FindFirst("clients") is not null
+            select balancer.Id)),
     ];
 
     /// <summary>Returns the committed level, or null if there is none.</summary>

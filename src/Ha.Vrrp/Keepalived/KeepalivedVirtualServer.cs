@@ -48,7 +48,7 @@ internal static class KeepalivedVirtualServer
 
         if (services.Count > 0 && file.Balancers.Count == 0)
         {
-            file.Note(block, "traffic no longer passes this host's input chain, as it did with IPVS; if firewall rules there restrict the clients, move them to a prerouting chain with priority raw");
+            file.Note(block, "traffic no longer passes this host's input chain, as it did with IPVS; if firewall rules there restrict the clients, list them in each balancer's setting 'clients'");
         }
 
         if (method == "NAT" && transport == "tcp" && services.Exists(listen => listen.Port == FtpPort))

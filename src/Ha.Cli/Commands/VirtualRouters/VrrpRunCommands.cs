@@ -120,7 +120,7 @@ internal static class VrrpRunCommands
 
             if (plan is not null)
             {
-                var errors = new List<string>();
+                var errors = InputFirewall.Errors(plan.Balancers, Restriction.OfHost).GetAwaiter().GetResult();
                 var waiting = VrrpConfigResolver.Waiting(plan, host, InterfaceAddresses.Of, errors);
                 if (errors.Count > 0)
                 {

@@ -307,6 +307,9 @@ internal sealed class VrrpService(Invocation call, string path, string host, str
         }
 
         List<string> errors = config.Balancers.Count > 0 && Nftables.Program is null ? [$"{path}: {Nftables.Missing}"] : [];
+
+        // A host that only trusts some networks may have served all clients for years, and must do so after a reboot.
+        errors.AddRange(InputFirewall.Errors(config.Balancers, Restriction.OfService).GetAwaiter().GetResult());
         var waiting = VrrpConfigResolver.Waiting(config, host, addressesOf, errors);
         if (errors.Count > 0)
         {
