@@ -86,26 +86,26 @@ internal static class FencingChecks
         }
     }
 
-    // Warns if two devices for different nodes have the same address, because one of them would fence the wrong node.
-    private static void CheckSharedAddresses(List<Primitive> devices, DiagnosticList diagnostics)
-    {
-        var alike = devices
+    /// <summary>Returns the devices for different nodes that have the same address.</summary>
+    /// <remarks>Only devices that list exactly one target are compared. A PDU with many plugs selects the plug by node
+    /// name and can share its address, but a BMC controls one machine.</remarks>
+    public static IEnumerable<(Primitive First, Primitive Other)> WithSameAddress(List<Primitive> devices) =>
+        devices
             .Where(device => device.Parameters.FindFirst("pcmk_host_map") is null
                 && device.Parameters.FindFirst("ip") is { Value.Length: > 0 } && !SelectsByNodeName(device))
             .Select(device => (Device: device, Place: string.Join(' ', s_selectors
                 .Select(name => device.Parameters.FindFirst(name)?.Value ?? "-").Prepend(device.Agent?.Type ?? ""))))
-            .GroupBy(one => one.Place, one => one.Device, StringComparer.Ordinal);
-        foreach (var (first, others) in alike.Select(group => (group.First(), group.Skip(1))))
+            .GroupBy(one => one.Place, one => one.Device, StringComparer.Ordinal)
+            .SelectMany(group => group.Skip(1).Select(other => (First: group.First(), Other: other)))
+            .Where(pair => Targets(pair.First) is [var one] && Targets(pair.Other) is [var two] && one != two);
+
+    private static void CheckSharedAddresses(List<Primitive> devices, DiagnosticList diagnostics)
+    {
+        foreach (var (first, other) in WithSameAddress(devices))
         {
-            // Compare only devices that list exactly one target node. A PDU with many plugs selects the plug by node
-            // name and can share its address, but a BMC controls one machine.
-            foreach (var other in others.Where(other =>
-                Targets(first) is [var one] && Targets(other) is [var two] && one != two))
-            {
-                Warn(
-                    "HA2137", other.Origin, $"fence device '{other.Id}' has the same address ('ip' parameter) as '{first.Id}', but fences a different node, so one of the two devices may power off the wrong host",
-                    "set each device's 'ip' parameter to the BMC address of the node that it fences", diagnostics);
-            }
+            Warn(
+                "HA2137", other.Origin, $"fence device '{other.Id}' has the same address ('ip' parameter) as '{first.Id}', but fences a different node, so one of the two devices may power off the wrong host",
+                "set each device's 'ip' parameter to the BMC address of the node that it fences", diagnostics);
         }
     }
 

@@ -1,3 +1,4 @@
+using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
@@ -47,11 +48,13 @@ public static class FencingDevices
     /// target is a separate alternative. If watchdog fencing is enabled, the node's watchdog comes last.
     /// <para>Storage devices leave the target running, so a level that has nothing else ends with the watchdog, and is
     /// skipped if watchdog fencing is unavailable. Without levels, all storage devices form one alternative.</para>
+    /// <para>A level that <see cref="FalseDevices"/> spoil is skipped too.</para>
     /// </remarks>
     public static ValueList<ValueList<Primitive>> ConfiguredAttempts(Configuration configuration, string target)
     {
         var watchdog = WatchdogOf(configuration, target);
         var attempts = DeviceAttempts(configuration, target)
+            .Where(devices => !FalseDevices.Spoil(configuration, devices, target))
             .Select(devices => !StorageFencing.NeedsWatchdog(devices) ? devices
                 : watchdog is null ? [] : devices.Add(watchdog))
             .Where(devices => !devices.IsEmpty).ToValueList();

@@ -28,10 +28,29 @@ public sealed class FencingDeviceTests
     [InlineData("a b c", "1:~(((:a", "n2", "a | b | c")]
     [InlineData("a b c", "1:@rack=7:c", "n2", "c")]
     [InlineData("a b c", "1:@rack=8:c", "n2", "a | b | c")]
+    [InlineData("a:pcmk_reboot_action=status b", "", "n1", "b")]
+    [InlineData("a b:pcmk_reboot_action=on", "1:n1:a+b 2:n1:b", "n1", "a+b")]
+    [InlineData("a:pcmk_host_map=n1/7;n2/7 b", "", "n1", "b")]
+    [InlineData("a:pcmk_host_map=n1/7;other/7", "", "n1", "a")]
     public void Levels_come_first_and_are_whole_or_none(
         string devices, string levels, string target, string expected) =>
         Assert.Equal(expected, string.Join(" | ", FencingDevices.Attempts(Parse(devices, levels), target)
             .Select(attempt => string.Join('+', attempt.Select(device => device.Id)))));
+
+    [Theory]
+    [InlineData("fence_dummy", "10.0.0.2", 0)]
+    [InlineData("fence_ipmilan", "10.0.0.1", 0)]
+    [InlineData("fence_ipmilan", "10.0.0.2", 1)]
+    [InlineData("fence_unknown", "10.0.0.1", 1)]
+    public void A_device_that_cannot_stop_its_target_is_not_used(string agent, string secondAddress, int levels)
+    {
+        var plain = Parse($"a:pcmk_host_list=n1,ip=10.0.0.1 b:pcmk_host_list=n2,ip={secondAddress}", "");
+        var configuration = plain with
+        {
+            Resources = [.. plain.Resources.Cast<Primitive>().Select(one => one with { Agent = new("stonith", null, agent) })],
+        };
+        Assert.All(["n1", "n2"], node => Assert.Equal(levels, WrongDeviceRules.AttemptsFor(configuration, node).Count));
+    }
 
     [Theory]
     // answers in order (s: it succeeded, f: it failed), steps that were asked for, end
