@@ -8,9 +8,6 @@ namespace Ha.InformationBase.ConfigFile;
 /// and every node can be fenced.</summary>
 internal static class ConfigurationChecks
 {
-    // Limits the recursion depth of the cycle search. Longer chains of order constraints are not followed.
-    private const int MaxChain = 1000;
-
     public static void Check(Configuration configuration, ReadContext context, MemberList? members)
     {
         var diagnostics = context.Diagnostics;
@@ -20,7 +17,7 @@ internal static class ConfigurationChecks
         CheckUnique(constraints, diagnostics);
         CheckReferences(configuration, ids.Select(item => item.Id), members, context);
         CheckNodes(configuration, diagnostics);
-        CheckOrders(configuration, diagnostics);
+        OrderLoopChecks.Check(configuration, diagnostics);
         CheckFencing(configuration, diagnostics);
         ExposureChecks.Check(configuration, diagnostics);
         SiteChecks.Check(configuration, diagnostics);
@@ -152,56 +149,6 @@ internal static class ConfigurationChecks
                 "HA2039", at, $"quorum.two-node requires exactly 2 nodes, but the configuration has {configuration.Nodes.Count}",
                     "remove two-node");
         }
-    }
-
-    private static void CheckOrders(Configuration configuration, DiagnosticList diagnostics)
-    {
-        var orders = configuration.Constraints.OfType<OrderConstraint>()
-            .Where(order =>
-                order is { First: not null, Then: not null, FirstAction: null or "start", ThenAction: null or "start" })
-            .Where(order => order.Kind is null || "Mandatory".Equals(order.Kind, StringComparison.OrdinalIgnoreCase))
-            .ToLookup(order => order.First!, StringComparer.Ordinal);
-        var done = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var first in orders.Select(group => group.Key).Order(StringComparer.Ordinal))
-        {
-            if (FindCycle(first, orders, [], done) is { } loop)
-            {
-                diagnostics.Error(
-                    "HA2034", PlaceOf(loop[^1].Origin),
-                    "these ordering constraints form a cycle: "
-                        + string.Join(" -> ", loop.Select(order => order.First).Append(loop[^1].Then)),
-                    "remove one of these constraints, or write kind = Optional in one of them");
-                return;
-            }
-        }
-    }
-
-    private static List<OrderConstraint>? FindCycle(
-        string at, ILookup<string, OrderConstraint> orders, List<OrderConstraint> path, HashSet<string> done)
-    {
-        var begin = path.FindIndex(order => order.First == at);
-        if (begin >= 0)
-        {
-            return path[begin..];
-        }
-
-        if (!done.Add(at) || path.Count >= MaxChain)
-        {
-            return null;
-        }
-
-        foreach (var order in orders[at])
-        {
-            path.Add(order);
-            if (FindCycle(order.Then!, orders, path, done) is { } found)
-            {
-                return found;
-            }
-
-            path.RemoveAt(path.Count - 1);
-        }
-
-        return null;
     }
 
     private static void CheckFencing(Configuration configuration, DiagnosticList diagnostics)

@@ -3,15 +3,20 @@ using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>The settings with which a resource can run twice, or a node counts as fenced while it runs.</summary>
+/// <summary>The settings with which a resource can run twice or cannot recover, or a node counts as fenced while it
+/// runs.</summary>
 /// <remarks>The reader reports them as warnings, because a cluster that already has one must stay repairable. A new one
 /// is an error until it is accepted by its code.</remarks>
 public static class UnsafeSettings
 {
-    private static readonly string[] s_codes = ["HA2135", "HA2136", "HA2137", "HA2215", "HA2217", "HA2231", "HA2265"];
+    private static readonly string[] s_codes =
+        ["HA2034", "HA2134", "HA2135", "HA2136", "HA2137", "HA2215", "HA2217", "HA2231", "HA2265", "HA2267", "HA2268"];
 
     private static readonly ConfigurationCheck[] s_checks =
-        [FencingChecks.Check, AddressChecks.CheckDuplicates, SharedUnitChecks.Check, ClonedResourceChecks.Check];
+    [
+        FencingChecks.Check, AddressChecks.CheckDuplicates, SharedUnitChecks.Check, ClonedResourceChecks.Check,
+        OrderLoopChecks.Check, PrimaryChecks.Check,
+    ];
 
     /// <summary>Returns the unsafe settings of a configuration.</summary>
     public static IEnumerable<Diagnostic> Of(Configuration configuration) => s_checks.SelectMany(check =>

@@ -21,7 +21,7 @@ internal static class CibXmlChecks
         CheckTemplates(resources, templates, diagnostics);
         ConstraintSection.Known.Check(configuration.Constraints, known, diagnostics);
         CheckLevels(configuration, known, diagnostics);
-        OrderLoopChecks.Check(configuration, diagnostics);
+        ConfigFile.OrderLoopChecks.CheckXml(configuration, diagnostics);
         return CibSizeChecks.AreWithinLimits(configuration, resources, diagnostics);
     }
 

@@ -15,8 +15,7 @@ public static class DatabaseFileChecks
         configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
             .Where(primitive => primitive.Agent == agent);
 
-    /// <summary>Warns if fencing is not configured, the resource is not a promotable clone, or failures can ban
-    /// it.</summary>
+    /// <summary>Warns if fencing is not configured, or failures can ban the resource.</summary>
     public static void Check(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
     {
         var hasDevice = configuration.Resources.OfType<Primitive>().Any(device => device.IsFencingDevice);
@@ -25,16 +24,6 @@ public static class DatabaseFileChecks
             Warn(
                 "HA2133", primitive.Origin, $"'{primitive.Id}': without fencing, an unreachable primary may keep serving stale reads and keep the "
                     + $"virtual IP after a failover", "enable fencing and configure a fence device for each node", diagnostics);
-        }
-
-        var clone = configuration.Resources.OfType<Clone>()
-            .FirstOrDefault(one => ResourceTree.Of(one).Contains(primitive));
-        if (clone is null || !clone.Meta.SelectMany(set => set.Values).Any(pair =>
-            pair.Name == "promotable" && BooleanText.IsTrue(pair.Value)))
-        {
-            Warn(
-                "HA2134", primitive.Origin, $"'{primitive.Id}': {primitive.Agent} must run as a promotable clone",
-                "define the resource in the clones section, with meta { promotable = true }", diagnostics);
         }
 
         if (FiniteThreshold(configuration, primitive.Id) is { Value: var count } limit)

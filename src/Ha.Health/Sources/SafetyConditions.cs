@@ -8,7 +8,7 @@ namespace Ha.Health.Sources;
 internal static class SafetyConditions
 {
     public static readonly ConditionKind Setting = new(
-        "setting-unsafe", Severity.Warning, "With a setting of the configuration, a resource can run twice.",
+        "setting-unsafe", Severity.Warning, "With a setting of the configuration, a resource can run twice, or cannot recover.",
         "Run `ha check`, and correct the setting.");
 
     public static readonly ConditionKind Host = new(

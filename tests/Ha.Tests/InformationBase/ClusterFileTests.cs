@@ -132,9 +132,6 @@ public sealed class ClusterFileTests
         "constraints.location.l { rsc = vip, node = beta, score = high }",
         "1:58 HA2011 constraints.location.l.score has the invalid value 'high': write a whole number, INFINITY or -INFINITY")]
     [InlineData(
-        "constraints.order { a { first = vip, then = web }, b { first = web, then = vip } }",
-        "1:54 HA2034 these ordering constraints form a cycle: vip -> web -> vip; remove one of these constraints, or write kind = Optional in one of them")]
-    [InlineData(
         "constraints.order.o { first = vip, then = web, kind = Mandatry }",
         "1:55 HA2011 constraints.order.o.kind has the invalid value 'Mandatry'; write one of: Mandatory, Optional, Serialize; did you "
         + "mean Mandatory?")]

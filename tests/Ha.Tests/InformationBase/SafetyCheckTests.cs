@@ -57,6 +57,34 @@ public sealed class SafetyCheckTests
     }
 
     [Theory]
+    [InlineData("", "")]
+    [InlineData("constraints.order { a { first = web, then = ip }, b { first = ip, then = web } }", "HA2034")]
+    [InlineData("groups.g.members = [ip, web], constraints.order.a { first = web, then = ip }", "HA2034")]
+    [InlineData("groups.g.members = [ip, web], constraints.order.a { first = web, then = ip, kind = Optional }", "")]
+    [InlineData("groups.g.members = [ip, web], constraints.order.a { first = web, then = ip, kind = Serialize }", "")]
+    [InlineData("constraints.order.a { first = ip, then = c }", "HA2034")]
+    [InlineData("constraints.order.a { first = ip, then = c, then-action = promote }", "HA2034")]
+    [InlineData("constraints.order { a { first = c, then = web }, b { first = web, then = c, then-action = promote } }", "")]
+    [InlineData("clones.c.meta.promoted-max = 2", "HA2267")]
+    [InlineData("clones.c.meta.promotable = false, constraints = null", "HA2134")]
+    [InlineData("constraints.colocation.tie.with-rsc-role = null", "HA2268")]
+    [InlineData("constraints.colocation = null", "HA2268")]
+    [InlineData("constraints.colocation = null, groups.g.members = [ip, web]", "")]
+    public void A_setting_that_prevents_a_recovery_is_an_error_when_it_is_new(string line, string expected)
+    {
+        var file = ClusterFileReader.ReadText($$"""
+            cluster.name = x, nodes { a.id = 1, b.id = 2 }, {{Clone}}
+            resources { db.agent = "ha:postgresql", ip { agent = "ha:vip", params.ip = 10.0.0.7 }, web.agent = "systemd:web" }
+            constraints.colocation.tie { rsc = ip, with-rsc = c, with-rsc-role = Promoted, score = INFINITY }
+            constraints.order.up { first = c, first-action = promote, then = ip, then-action = start }
+            {{line}}
+            """);
+        Assert.True(file.Configuration is not null, string.Join('\n', file.Diagnostics));
+        Assert.Equal(expected, string.Join(' ', UnsafeSettings.AsErrors(file, new(), []).Diagnostics
+            .Where(one => one.Severity == Severity.Error).Select(one => one.Code)));
+    }
+
+    [Theory]
     [InlineData("rsc-defaults.migration-threshold = 3", "HA2119")]
     [InlineData("rsc-defaults.migration-threshold = 3, resources.db.meta.migration-threshold = INFINITY", "")]
     [InlineData("cluster.properties.enable-startup-probes = false", "HA2103")]

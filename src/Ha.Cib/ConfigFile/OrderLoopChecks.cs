@@ -1,10 +1,10 @@
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 
-namespace Ha.InformationBase.Xml;
+namespace Ha.InformationBase.ConfigFile;
 
-/// <summary>Warns about cycles of mandatory order constraints, in which no resource can start first. A cycle is only a
-/// warning, because Pacemaker also accepts such a CIB, although its transition never completes.</summary>
+/// <summary>Warns about cycles of mandatory order constraints, in which no resource can start first. Pacemaker accepts
+/// such a CIB, although its transition never completes, so a cluster can already have one.</summary>
 internal static class OrderLoopChecks
 {
     private const int MaxShown = 12;
@@ -17,20 +17,37 @@ internal static class OrderLoopChecks
     // Then needs only one of its predecessors (require-all=false).
     private sealed record Edge(string First, string Then, OrderConstraint? Constraint, bool IsOneEnough = false);
 
-    /// <summary>Finds a cycle in the graph of start orders by topological sort (Kahn's algorithm). Any vertex that is
-    /// left over is on a cycle or depends on one.</summary>
+    /// <summary>Checks a file. A serialization does not count, because the scheduler drops it in a cycle.</summary>
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
+    {
+        var orders = configuration.Constraints.OfType<OrderConstraint>()
+            .Where(one => !one.Sets.Select(set => set.Kind).Append(one.Kind).Contains("Serialize", StringComparer.OrdinalIgnoreCase));
+        if (Find(configuration, orders) is var (at, text))
+        {
+            diagnostics.Warning("HA2034", at, text, "remove one of these constraints, or write kind = Optional in one of them");
+        }
+    }
+
+    /// <summary>Checks a CIB of Pacemaker.</summary>
+    public static void CheckXml(Configuration configuration, DiagnosticList diagnostics)
+    {
+        if (Find(configuration, configuration.Constraints.OfType<OrderConstraint>()) is var (at, text))
+        {
+            diagnostics.Warning("HA4064", at, text, "remove one of these constraints, or set kind=\"Optional\" on one of them");
+        }
+    }
+
+    // Sorts the starts and promotions topologically (Kahn's algorithm). Any vertex that is left over is on a cycle or
+    // depends on one.
+    private static (Position At, string Text)? Find(Configuration configuration, IEnumerable<OrderConstraint> orders)
     {
         var steps = new List<Edge>();
         var groups = GroupsOf(configuration);
         var tags = configuration.Tags.DistinctBy(tag => tag.Id)
             .ToDictionary(tag => tag.Id, tag => tag.References, StringComparer.Ordinal);
-        foreach (var constraint in configuration.Constraints)
+        foreach (var order in orders.Where(IsMandatory))
         {
-            if (constraint is OrderConstraint order && IsMandatory(order))
-            {
-                AddSteps(order, groups, tags, steps);
-            }
+            AddSteps(order, groups, tags, steps);
         }
 
         if (steps.Count > 0)
@@ -51,22 +68,22 @@ internal static class OrderLoopChecks
             }
         }
 
-        if (steps.Find(step => before[step.First] > 0 && before[step.Then] > 0) is { } inLoop)
-        {
-            Report(steps, inLoop, before, diagnostics);
-        }
+        return steps.Find(step => before[step.First] > 0 && before[step.Then] > 0) is { } inLoop
+            ? Describe(steps, inLoop, before) : null;
     }
 
-    private static Dictionary<string, Group> GroupsOf(Configuration configuration)
+    // Returns the primitives of each group and clone, in the order of their starts.
+    private static Dictionary<string, List<string>> GroupsOf(Configuration configuration)
     {
-        var groups = new Dictionary<string, Group>(StringComparer.Ordinal);
+        var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
         foreach (var resource in configuration.Resources)
         {
             var inner = resource is Clone clone ? clone.Child : resource;
-            if (inner is Group { Members.IsEmpty: false } group)
+            if (resource is Group or Clone
+                && ResourceTree.PrimitivesOutsideBundles(inner).Select(one => one.Id).ToList() is [_, ..] members)
             {
-                groups.TryAdd(resource.Id, group);
-                groups.TryAdd(group.Id, group);
+                groups.TryAdd(resource.Id, members);
+                groups.TryAdd(inner.Id, members);
             }
         }
 
@@ -74,31 +91,48 @@ internal static class OrderLoopChecks
     }
 
     // The members of a group start in sequence.
-    private static void AddMembers(IEnumerable<Group> groups, List<Edge> steps)
+    private static void AddMembers(IEnumerable<List<string>> groups, List<Edge> steps)
     {
         foreach (var group in groups.Distinct())
         {
-            for (var index = 1; index < group.Members.Count; index++)
+            for (var index = 1; index < group.Count; index++)
             {
-                steps.Add(new Edge(group.Members[index - 1].Id, group.Members[index].Id, null));
+                steps.Add(new Edge(group[index - 1], group[index], null));
             }
         }
     }
 
     private static void AddSteps(
-        OrderConstraint order, Dictionary<string, Group> groups, Dictionary<string, ValueList<string>> tags,
+        OrderConstraint order, Dictionary<string, List<string>> groups, Dictionary<string, ValueList<string>> tags,
         List<Edge> steps)
     {
         // A group's start begins with its first member and completes with its last.
-        string Begin(string name) => groups.TryGetValue(name, out var group) ? group.Members[0].Id : name;
-        string End(string name) => groups.TryGetValue(name, out var group) ? group.Members[^1].Id : name;
-        if (order is { First: { } first, Then: { } then } && IsStart(order.FirstAction) && IsStart(order.ThenAction))
+        string Begin(string name) => groups.TryGetValue(name, out var group) ? group[0] : name;
+        string End(string name) => groups.TryGetValue(name, out var group) ? group[^1] : name;
+        string Vertex(string name, string? action)
+        {
+            if (IsStart(action))
+            {
+                return name;
+            }
+
+            steps.Add(new Edge(name, $"{action} {name}", null));
+            return steps[^1].Then;
+        }
+
+        // As in Pacemaker, the second action defaults to the first.
+        var thenAction = order.ThenAction ?? order.FirstAction;
+        if (order is { First: { } first, Then: { } then }
+            && new[] { order.FirstAction, thenAction }.All(one => IsStart(one) || one == OperationName.Promote))
         {
             // A tag expands to all resources that it lists.
             foreach (var one in tags.GetValueOrDefault(first, [first]))
             {
-                steps.AddRange(tags.GetValueOrDefault(then, [then])
-                    .Select(other => new Edge(End(one), Begin(other), order)));
+                foreach (var other in tags.GetValueOrDefault(then, [then]))
+                {
+                    var edge = new Edge(Vertex(End(one), order.FirstAction), Vertex(Begin(other), thenAction), order);
+                    steps.Add(edge);
+                }
             }
         }
 
@@ -126,10 +160,9 @@ internal static class OrderLoopChecks
         }
     }
 
-    // Reports a cycle. It is found by walking backward from a vertex that the topological sort left over, until a
+    // Describes a cycle. It is found by walking backward from a vertex that the topological sort left over, until a
     // vertex repeats.
-    private static void Report(
-        List<Edge> steps, Edge start, Dictionary<string, int> before, DiagnosticList diagnostics)
+    private static (Position At, string Text)? Describe(List<Edge> steps, Edge start, Dictionary<string, int> before)
     {
         var into = steps.Where(step => before[step.First] > 0 && before[step.Then] > 0)
             .ToLookup(step => step.Then, StringComparer.Ordinal);
@@ -147,7 +180,7 @@ internal static class OrderLoopChecks
         if (loop.FindLast(step => step.Constraint is not null) is not { Constraint: { Origin: var origin } })
         {
             // The cycle comes from a duplicate group member, which was already reported as a duplicate ID.
-            return;
+            return null;
         }
 
         var names = loop.Select(step => step.First).Append(loop[0].First)
@@ -158,9 +191,10 @@ internal static class OrderLoopChecks
         }
 
         var shown = names.Count <= MaxShown ? names : [.. names[..MaxShown], "..."];
-        diagnostics.Warning("HA4064", new Position(origin.File ?? "", origin.Line, origin.Column),
-            $"these ordering constraints form a cycle, so none of the resources can start: {string.Join(" -> ", shown)}",
-            "remove one of these constraints, or set kind=\"Optional\" on one of them");
+        var implied = loop.Exists(step => step.Constraint is null) ? ", together with the order within a group or a resource" : "";
+        return (
+            new Position(origin.File ?? "", origin.Line, origin.Column),
+            $"these ordering constraints form a cycle{implied}, so none of the resources can start: {string.Join(" -> ", shown)}");
     }
 
     private static bool IsStart(string? action) => action is null or "start";
