@@ -40,8 +40,7 @@ internal static class DatabaseRecords
             one => "Stopped".Equals(one.Meta.EffectiveValue("target-role"), StringComparison.OrdinalIgnoreCase))
         select new CibChange.SetProperty(database.NameOf(DatabaseNames.Parameters), null, "");
 
-    /// <summary>Returns why a running database cannot be renamed or adopted, or null. It can start without
-    /// records only if all nodes can compare their data.</summary>
+    /// <summary>Returns why a running database cannot be renamed or adopted, or null.</summary>
     public static string? Refusal(Cib cib, CibChange change)
     {
         if (change is not CibChange.SetConfiguration set)
@@ -56,17 +55,9 @@ internal static class DatabaseRecords
             return $"A built-in agent can adopt a running database only if all nodes can compare their data, but {offline} is offline. Start ha there, and repeat this change.";
         }
 
-        foreach (var (old, added) in Renamed(cib, set.Configuration).Where(pair => !IsStopped(pair.Old)))
-        {
-            if (offline is not null || OptionOf(cib, old, DatabaseNames.Unchecked) is { Length: > 0 }
-                || OptionOf(cib, added, DatabaseNames.Record) is not null)
-            {
-                return $"The database {old.Id} must be stopped before it is renamed to {added.Id}, so that the cluster keeps its record of which servers have all commits. "
-                    + $"Run 'ha stop {old.CloneId} --wait', repeat this change, and run 'ha start {added.CloneId}'.";
-            }
-        }
-
-        return null;
+        return Renamed(cib, set.Configuration).Where(pair => !IsStopped(pair.Old)).Select(pair =>
+            $"The database {pair.Old.Id} must be stopped before it is renamed to {pair.New.Id}, so that the cluster keeps its record of which servers have all commits. "
+            + $"Run 'ha stop {pair.Old.CloneId} --wait', repeat this change, and run 'ha start {pair.New.CloneId}'.").FirstOrDefault();
     }
 
     /// <summary>Returns a warning for each added database that finds the records of a removed one.</summary>

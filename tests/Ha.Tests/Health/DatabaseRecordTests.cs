@@ -4,7 +4,7 @@ using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Health;
 
-/// <summary>A database's records follow a rename, or the rename is refused if it needs them.</summary>
+/// <summary>A database's records follow a rename, or the rename is refused while it runs.</summary>
 public sealed class DatabaseRecordTests
 {
     private const string Record = "5 7 n1 1 2:0/0 n2";
@@ -16,7 +16,7 @@ public sealed class DatabaseRecordTests
     public DatabaseRecordTests() => _world.Set("postgresql-record-db", Record);
 
     [Theory]
-    [InlineData("settle", false, null)]
+    [InlineData("settle", true, null)]
     [InlineData("lose n3; settle", true, null)]
     [InlineData("property postgresql-unchecked-db n3", true, null)]
     [InlineData("property postgresql-record-shop old", true, "old")]
