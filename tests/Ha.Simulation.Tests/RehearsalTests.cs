@@ -9,6 +9,12 @@ namespace Ha.Simulation.Tests;
 [Collection("one world at a time")]
 public sealed class RehearsalTests(ITestOutputHelper output)
 {
+    private const string Database = """
+
+        resources.pg { agent = "ha:postgresql", params.pgdata = /d }
+        clones.pg-clone { of = pg, meta.promotable = true }
+        """;
+
     [Fact]
     public void A_good_cluster_recovers_from_every_single_fault_and_gets_no_advice()
     {
@@ -42,6 +48,14 @@ public sealed class RehearsalTests(ITestOutputHelper output)
             return text.Replace(good, bad, StringComparison.Ordinal);
         }), []));
         Assert.Equal((code, subject), (advice.Code, advice.Subject));
+    }
+
+    [Fact]
+    public void A_database_is_promoted_and_fails_over()
+    {
+        var report = RehearsalBatch.Run(Subject(text => text + Database), [RehearsalFault.LoseNode], 10);
+        Assert.Empty(report.NeverRan);
+        Assert.All(report.Outcomes, outcome => Assert.True(outcome.IsRecovered, string.Join("; ", outcome.Why)));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ using Ha.Policy;
 namespace Ha.Api.Views;
 
 /// <summary>Predicts the loss of chosen hosts from the present placement, drains, readiness and quorum. Every fence
-/// device is assumed to work. Pure functions.</summary>
+/// device whose agent is installed is assumed to work. Pure functions.</summary>
 internal static class LossView
 {
     public static LossReply Of(Cib cib, IReadOnlyList<string> lost, long now)
@@ -46,9 +46,11 @@ internal static class LossView
         {
             switch (left.Count == 0 ? LossOutcome.Minority : forecast.After([.. gone.Except([node]), node], true))
             {
-                case LossOutcome.Continues:
+                case LossOutcome.Continues when !cib.Configuration.IsFencingEnabled
+                    || Witnesses.Contains(cib.Configuration, node)
+                    || FencedFailover.HasLevel(cib, node, cib.Status.Nodes.Where(one => left.Contains(one.Name))):
                     continue;
-                case LossOutcome.NoFenceDevice:
+                case LossOutcome.Continues or LossOutcome.NoFenceDevice:
                     return ($"No remaining node could fence {node}, so nothing would fail over.", true);
                 default:
                     return (left.Count == 0 ? "No node would remain." : "The remaining nodes would have no quorum.", false);

@@ -86,7 +86,7 @@ internal static class StatusView
             ReplyTime.Of(ClockCorrection.DateOf(input.Cib, proof.At)), proof.ChangesIn(input.Cib, targets.Set));
         return resource with
         {
-            CanFailOverTo = FencedFailover.TargetsOf(input.Cib.Configuration, input.Plan, targets),
+            CanFailOverTo = FencedFailover.TargetsOf(input.Cib, input.Plan, targets),
             FailoverProved = proof is { HasFailed: false } ? tested : null,
             FailoverTestFailed = proof is { HasFailed: true } ? tested : null,
             NotReadyOn = targets.Obstacles.Count > 0 ? targets.Obstacles.ConvertAll(one => one.Node) : null,

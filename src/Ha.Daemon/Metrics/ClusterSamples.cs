@@ -188,7 +188,7 @@ internal static class ClusterSamples
 
             if (targets.GetValueOrDefault(resource.Id) is { } known)
             {
-                var spare = FencedFailover.TargetsOf(cib.Configuration, plan, known).Count;
+                var spare = FencedFailover.TargetsOf(cib, plan, known).Count;
                 snapshot.Add(ClusterMetrics.SpareNodes, spare, ("resource", resource.Id));
             }
         }

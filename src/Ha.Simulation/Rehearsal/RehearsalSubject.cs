@@ -1,4 +1,5 @@
 using Ha.Actors.Messaging;
+using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
@@ -32,8 +33,9 @@ public sealed record RehearsalSubject
         Votes = votes;
     }
 
-    /// <summary>The configuration, with the member nodes renumbered from 1.</summary>
-    public Configuration Configuration { get; }
+    /// <summary>The configuration, with the member nodes renumbered from 1. The simulated agents set no promotion
+    /// scores, so each node has them as attributes.</summary>
+    public Configuration Configuration { get; private init; }
 
     /// <summary>The names of the member nodes, in configuration order.</summary>
     public ValueList<string> Hosts { get; }
@@ -87,9 +89,16 @@ public sealed record RehearsalSubject
     {
         var members = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).ToList();
         var others = configuration.Nodes.Where(node => node.Kind != NodeKind.Member);
+        var scores = configuration.Resources.Where(one => one is Clone { IsPromotable: true })
+            .SelectMany(ResourceTree.PrimitivesOutsideBundles).Select(one => new NameValue($"master-{one.Id}", "1")).ToList();
         var numbered = configuration with
         {
-            Nodes = members.Select((node, index) => node with { Id = $"{index + 1}" }).Concat(others).ToValueList(),
+            Nodes = members.Select((node, index) => node with
+            {
+                Id = $"{index + 1}",
+                Attributes = scores.Count == 0 ? node.Attributes
+                    : node.Attributes.Add(AttributeSet.Of($"promotion-scores-{index + 1}", scores)),
+            }).Concat(others).ToValueList(),
         };
         TimeSpan? Totem(string key) => ParseDuration(configuration.Totem.GetValueOrDefault(key));
         return new RehearsalSubject(
@@ -103,13 +112,27 @@ public sealed record RehearsalSubject
         };
     }
 
-    /// <summary>Returns this subject with the drains and the placement of a running cluster.</summary>
+    /// <summary>Returns this subject with the drains and the placement of a running cluster. A service is banned from
+    /// the nodes that could not take it over there.</summary>
     public RehearsalSubject From(Cib cluster, long now)
     {
         var plan = PolicyEngine.Plan(cluster, now);
         var active = plan.Resources.ToLookup(one => one.Id);
+        var bans =
+            from targets in FailoverTargets.Of(cluster, plan).Values.DistinctBy(one => one.Set)
+            let top = targets.Set.Tops[0]
+            let holders = !targets.Set.IsClone ? targets.Holders
+                : active[targets.Set.Members[0].Id].SelectMany(one => one.PromotedOn)
+            where ServiceSet.Of(Configuration, top.Id) is not null && holders.Any()
+            from node in Hosts.Except(holders).Except(targets.Nodes)
+            select new LocationConstraint
+            {
+                Id = $"not-ready-{top.Id}-{node}", Resource = top.Id, Node = node, Score = "-INFINITY",
+                Role = targets.Set.IsClone ? "Promoted" : null,
+            };
         return this with
         {
+            Configuration = Configuration with { Constraints = Configuration.Constraints.AddRange(bans) },
             Drained =
             [
                 .. plan.Nodes.Where(node => node.IsStandby || !node.IsOnline).Select(one => one.Name).Intersect(Hosts),

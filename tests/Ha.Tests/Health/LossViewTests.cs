@@ -22,4 +22,18 @@ public sealed class LossViewTests
         var service = Assert.Single(LossView.Of(world.Cib, lost.Split(' '), world.Now).Services);
         Assert.StartsWith(expected, service.Text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_fence_agent_that_is_not_installed_promises_no_failover_until_it_is_corrected()
+    {
+        var world = new HealthWorld(HealthWorld.Pair);
+        string Prediction() => Assert.Single(LossView.Of(world.Cib, ["n2"], world.Now).Services).Text;
+        world.Configure(HealthWorld.Pair + "fencing.power.agent = fence_typo");
+        world.Do("settle until start power n1; answer start power on n1 missing");
+        Assert.StartsWith("www would be down. No remaining node could fence n2", Prediction(), StringComparison.Ordinal);
+        world.Configure(HealthWorld.Pair);
+        world.Do("settle");
+        Assert.Equal("www would fail over from n2 to n1.", Prediction());
+        Assert.DoesNotContain(world.Cib.Status.Find("n1")!.Attributes.SelectMany(set => set.Values), one => one.Name.StartsWith("fail-count-", StringComparison.Ordinal));
+    }
 }

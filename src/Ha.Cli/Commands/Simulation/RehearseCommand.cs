@@ -162,15 +162,7 @@ internal static class RehearseCommand
         Invocation call, string path, ParseResult parsed, CibReply? state, Cib? cluster)
     {
         var diagnostics = new DiagnosticList();
-        var input = SimulationInput.Read(path, parsed.GetValue(s_allow), call.Root.Agents, diagnostics, out var error);
-        if (input is { Cib.Configuration.Nodes.IsEmpty: true } && cluster is not null)
-        {
-            // A file without a nodes section describes the cluster that this host belongs to.
-            var nodes = ClusterNodes.OfConfigured(cluster.Configuration);
-            input = SimulationInput.Read(
-                path, parsed.GetValue(s_allow), call.Root.Agents, diagnostics, out error, nodes);
-        }
-
+        var input = SimulationInput.Read(call, path, parsed.GetValue(s_allow), diagnostics, out var error);
         if (input is null)
         {
             foreach (var diagnostic in diagnostics.Items)

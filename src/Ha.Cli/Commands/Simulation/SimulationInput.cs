@@ -16,6 +16,25 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
 {
     private const int MaxPipedBytes = 256 << 20;
 
+    /// <summary>True for a configuration file that names no node.</summary>
+    public bool IsWithoutNodes { get; private init; }
+
+    /// <summary>Reads a file. One without a nodes section describes the cluster that this host belongs to.</summary>
+    public static SimulationInput? Read(
+        Invocation call, string path, string[]? allow, DiagnosticList diagnostics, out string error)
+    {
+        var input = Read(path, allow, call.Root.Agents, diagnostics, out error);
+        if (input is not { IsWithoutNodes: true } || !File.Exists(call.Socket))
+        {
+            return input;
+        }
+
+        using var client = call.Connect();
+        var (_, cluster, _) = client.ReadCib(CancellationToken.None).GetAwaiter().GetResult();
+        return cluster is null ? input : Read(
+            path, allow, call.Root.Agents, diagnostics, out error, ClusterNodes.OfConfigured(cluster.Configuration));
+    }
+
     /// <summary>Reads a CIB in XML or a configuration file. A file whose first non-blank character is "&lt;" is treated
     /// as XML. Returns null on failure.</summary>
     /// <param name="path">The file.</param>
@@ -72,7 +91,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
     {
         start = null;
         var diagnostics = new DiagnosticList();
-        var input = Read(path, allow, call.Root.Agents, diagnostics, out var error);
+        var input = Read(call, path, allow, diagnostics, out var error);
         if (input is null)
         {
             foreach (var diagnostic in diagnostics.Items)
@@ -81,6 +100,11 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
             }
 
             return error.Length > 0 ? call.Fail(ExitCode.BadData, error) : ExitCode.BadConfiguration;
+        }
+
+        if (input.IsWithoutNodes)
+        {
+            return call.Fail(ExitCode.BadConfiguration, $"{path} has no nodes, so there is nothing to simulate. List them in a nodes section, or run this command on a cluster node.");
         }
 
         var clock = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
@@ -146,7 +170,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
                 CoordinatorId = nodes.Count > 0 ? nodes[0].Id : null,
             },
         };
-        return new SimulationInput(cib, file.Diagnostics);
+        return new SimulationInput(cib, file.Diagnostics) { IsWithoutNodes = configuration.Nodes.IsEmpty };
     }
 }
 

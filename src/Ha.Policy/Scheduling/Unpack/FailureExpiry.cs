@@ -105,8 +105,9 @@ internal static class FailureExpiry
     // interface.
     private static void CheckNotInstalled(HistoryReplay walk, HistoryEntry entry, bool isLastFailure)
     {
-        if (walk.Run.IsLive && isLastFailure && entry is { Operation: Tasks.Start, Digest: not null }
-            && HaveParametersChanged(walk.Run, walk.Resource, walk.Node, entry))
+        if (walk.Run.IsLive && isLastFailure && entry.Operation == Tasks.Start
+            && ((entry.Digest is not null && HaveParametersChanged(walk.Run, walk.Resource, walk.Node, entry))
+                || (walk.Node.State?.HistoryOf(walk.Resource.Id) is { } old && old.Agent != walk.Resource.Agent)))
         {
             AddClearing(walk.Run, walk.Resource, walk.Node, PacemakerReasons.ParametersChanged);
         }
