@@ -1,8 +1,10 @@
 using Ha.Api.Replies;
+using Ha.Balancing;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
+using Ha.Resources.Fencing;
 
 namespace Ha.Api.Gate;
 
@@ -14,7 +16,7 @@ internal static class HostRule
 
     // The host lacks an agent, a secret, a server, its data, a program or a network, so a start would fail.
     private static readonly string[] s_cannotRun =
-        ["HA2120", "HA2128", "HA2140", "HA2144", "HA2172", "HA2174", "HA2182", "HA2186", "HA2198", "HA2252"];
+        ["HA2120", "HA2128", "HA2140", "HA2144", "HA2172", "HA2174", "HA2182", "HA2186", "HA2198", "HA2252", "HA2269"];
 
     public static IEnumerable<FindingReply> Of(GateInput input)
     {
@@ -36,24 +38,42 @@ internal static class HostRule
     private static FindingReply Of(GateInput input, Configuration next, HostReport report, Position at) => report switch
     {
         { Code: HostReport.Silent } => new(report.Code, FindingReply.None, report.Text),
-        _ when DangersToData.Contains(report.Code) => GateText.Danger(report.Code, at, report.Text, report.Fix),
+        _ when DangersToData.Contains(report.Code) || report.Code == InputFirewall.Code =>
+            GateText.Danger(report.Code, at, report.Text, report.Fix),
         { Code: "HA2242" or "HA2243" } when StoreInUse.Of(input.Cib.Configuration) is not null =>
             new(report.Code, FindingReply.Yes, $"The new witness-store does not work, and would replace one that does: {report.Text.TrimEnd('.')}.")
             {
                 Fix = "Correct the URL, or add --yes to apply it anyway.",
             },
-        _ when (report.IsError || s_cannotRun.Contains(report.Code)) && RunningOn(input, next, report) is { } running =>
-            GateText.Danger(
-                report.Code, at, $"{running} runs on {report.Node}, and could not continue there: {report.Text}", report.Fix),
+        _ when CannotRun(report) && HarmOf(input, next, report) is { } harm =>
+            GateText.Danger(report.Code, at, $"{harm}: {report.Text}", report.Fix),
         _ => GateText.Of(report.Code, FindingReply.None, at, report.Text, report.Fix),
     };
 
-    // Returns a resource on that host which needs the one in the report.
-    private static string? RunningOn(GateInput input, Configuration next, HostReport report)
+    // Returns what the cluster would lose because the host cannot run the resource, or null.
+    private static string? HarmOf(GateInput input, Configuration next, HostReport report)
     {
-        var (node, service) = (input.Cib.Status.Find(report.Node), ServiceSet.Of(next, report.Resource));
-        return service?.Members.Select(one => one.Id)
-                .FirstOrDefault(id => ActivityChecks.On(node, id) is Activity.Started or Activity.Promoted)
-            ?? service?.Followed.FirstOrDefault(id => ActivityChecks.On(node, id) == Activity.Promoted);
+        if (ServiceSet.Of(next, report.Resource) is not { } service)
+        {
+            return Unfenceable(input, next, report) is { } target ? $"{report.Node} could no longer fence {target}" : null;
+        }
+
+        var runs = service.Members.Select(one => one.Id).Concat(service.Followed).Any(id => input.Cib.Status.Nodes.Any(
+            node => ActivityChecks.On(node, id) is Activity.Started or Activity.Promoted));
+        return runs && input.Targets[report.Resource].Contains(report.Node)
+            ? $"{report.Resource} would run on {report.Node}, and would fail there" : null;
     }
+
+    // Returns a node that has a fencing level now, and whose new levels all need a device that fails on that host.
+    private static string? Unfenceable(GateInput input, Configuration next, HostReport report)
+    {
+        var broken = input.Hosts.Where(one => one.Node == report.Node && CannotRun(one)).Select(one => one.Resource);
+        return next.Nodes.Select(node => node.Name).FirstOrDefault(target => target != report.Node
+            && next.IsFencingEnabled && !FencingDevices.Attempts(input.Cib.Configuration, target).IsEmpty
+            && FencingDevices.Attempts(next, target) is var levels
+            && levels.Any(level => level.Any(device => device.Id == report.Resource))
+            && levels.All(level => level.Any(device => broken.Contains(device.Id))));
+    }
+
+    private static bool CannotRun(HostReport report) => report.IsError || s_cannotRun.Contains(report.Code);
 }

@@ -24,7 +24,12 @@ internal static class RemovalRule
             .ToLookup(id => BooleanText.IsTrue(MetaAttributes.Of(present, id, "protected")));
         if (removed[true].ToList() is [_, ..] lost)
         {
-            yield return Finding("protected-removal", $"the protected {(lost.Count == 1 ? "resource" : "resources")} ", lost);
+            // pcs and crmsh stop a resource before they delete it.
+            var finding = Finding("protected-removal", $"the protected {(lost.Count == 1 ? "resource" : "resources")} ", lost);
+            var stopped = lost.SelectMany(id => ResourceIndex.PathTo(present, id))
+                .FirstOrDefault(one => one.Meta.EffectiveValue("target-role") == "Stopped");
+            yield return stopped is null ? finding
+                : finding with { Fix = $"{finding.Fix} Otherwise, note that {stopped.Id} is disabled until you run 'ha start {stopped.Id}'." };
         }
 
         if (removed[false].ToList() is [_, ..] others && !input.Consents.NamesRemovals

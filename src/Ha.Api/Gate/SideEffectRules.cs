@@ -35,6 +35,15 @@ internal static class SideEffectRules
             },
         ];
 
+    public static IEnumerable<FindingReply> Drains(GateInput input) =>
+        PreviewView.StoppedByDrain(input.Cib, input.Change, input.Now) is not [_, ..] stopped ? [] :
+        [
+            new("outage", FindingReply.Yes, $"This command would stop {string.Join(", ", stopped)}.")
+            {
+                Names = stopped, Asks = true, Fix = "Make another node available first, or add --yes.",
+            },
+        ];
+
     public static IEnumerable<FindingReply> Fences(GateInput input) =>
         from node in ResumeView.WithoutDaemon(input.Cib, input.Change, input.Now)
         select new FindingReply(

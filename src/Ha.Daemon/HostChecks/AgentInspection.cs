@@ -6,6 +6,7 @@ using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Fencing;
 using Ha.Resources.Linux;
@@ -122,6 +123,10 @@ internal static class AgentInspection
 
         foreach (var primitive in primitives)
         {
+            var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
+            void Warn(HostFinding found) =>
+                diagnostics.Warning(found.Code, at, $"'{primitive.Id}' on {self}: {found.Text}", found.Fix);
+            PrerequisiteInspection.Of(configuration, primitive).ToList().ForEach(Warn);
             if (BuiltInAgents.Catalog.Find(primitive.Agent)?.InspectHost is not { } inspect)
             {
                 continue;
@@ -136,12 +141,7 @@ internal static class AgentInspection
                 continue;
             }
 
-            var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
-            foreach (var finding in await inspect(resolved, nodes, cancel))
-            {
-                diagnostics.Warning(finding.Code, at, $"'{primitive.Id}' on {self}: {finding.Text}", finding.Fix);
-            }
-
+            (await inspect(resolved, nodes, cancel)).ToList().ForEach(Warn);
             if (DescribeData(primitive, resolved) is { Length: > 0 } plan)
             {
                 diagnostics.Warning("HA2178", at, $"'{primitive.Id}' on {self}: {plan}");

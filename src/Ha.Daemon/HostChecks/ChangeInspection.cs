@@ -48,8 +48,8 @@ internal static class ChangeInspection
     // DRBD's findings also depend on the file systems.
     private static HashSet<string> Changed(Configuration present, Configuration next)
     {
-        static (string, AgentName?, ValueMap<string>) DefinitionOf(Primitive one) =>
-            (one.Id, one.Agent, one.Parameters.EffectiveValues());
+        static (string, AgentName?, ValueMap<string>, string?) DefinitionOf(Primitive one) =>
+            (one.Id, one.Agent, one.Parameters.EffectiveValues(), one.Meta.EffectiveValue("check"));
         var changed = PrimitivesOf(next).ExceptBy(PrimitivesOf(present).Select(DefinitionOf), DefinitionOf).ToList();
         var hasMount = changed.Exists(one => one.Agent?.Type == "Filesystem");
         return [.. changed.Concat(StorageOf(next).Where(one => hasMount && one.Agent!.Type == "drbd")).Select(one => one.Id)];

@@ -92,8 +92,7 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
     private Observation OfOcf(AgentName agent, Primitive primitive, Configuration configuration)
     {
         var (error, installation, _) = Find(agent);
-        var readiness = error.Length == 0 && DeviceOf(primitive) is { } device && !Path.Exists(device)
-            ? Prerequisites.Missing(primitive, configuration, $"the device {device} does not exist") : OfProblem(error);
+        var readiness = error.Length == 0 ? Prerequisites.OfDevice(primitive, configuration) : OfProblem(error);
         return new Observation(readiness) { Installation = installation };
     }
 
@@ -110,11 +109,6 @@ public sealed class HostProbes(SystemdAgent systemd, BuiltInCalls builtIn, strin
             $"{AgentPaths.SearchPath.Split(':').Max(Directory.GetLastWriteTimeUtc).Ticks}",
             TimeProvider.System.GetTimestamp());
     }
-
-    private static string? DeviceOf(Primitive primitive) =>
-        primitive.Agent is { Type: "Filesystem" } && primitive.Parameters.All(set => set.Rule is null)
-        && primitive.Parameters.EffectiveValue("device") is { } device
-        && device.StartsWith("/dev/", StringComparison.Ordinal) ? device : null;
 
     private static ResourceReadiness OfProblem(string problem) =>
         problem.Length == 0 ? ResourceReadiness.Ready : ResourceReadiness.NotReady(problem);

@@ -12,6 +12,13 @@ internal static class Prerequisites
         Before(primitive, configuration).FirstOrDefault(one => !VirtualAddresses.Of(one).Any()) is { } provider
             ? ResourceReadiness.Unknown($"{reason}, but {provider.Id} starts first") : ResourceReadiness.NotReady(reason);
 
+    /// <summary>Returns whether the device, image or directory that a <c>Filesystem</c> resource mounts exists. A name
+    /// with two leading slashes is an SMB share.</summary>
+    public static ResourceReadiness OfDevice(Primitive primitive, Configuration configuration) =>
+        primitive.Agent is { Type: "Filesystem" } && primitive.Parameters.All(set => set.Rule is null)
+        && primitive.Parameters.EffectiveValue("device") is ['/', not '/', ..] device && !Path.Exists(device)
+            ? Missing(primitive, configuration, $"the device {device} does not exist") : ResourceReadiness.Ready;
+
     /// <summary>True if a path may be on storage that the cluster mounts.</summary>
     public static bool MayBeMounted(Primitive primitive, Configuration configuration, string path) =>
         Before(primitive, configuration).Any(one => one.Agent switch

@@ -22,6 +22,8 @@ public sealed class GateTests : IAsyncLifetime
 
         """;
 
+    private const string Missing = "resources.a.agent = \"ocf:lab:missing\"";
+
     private static readonly string[] s_ways = ["apply", "rollback", "restore", "api", "api-rollback", "cibadmin"];
 
     // The change of the file, a part of the refusal, and the option that consents.
@@ -34,7 +36,11 @@ public sealed class GateTests : IAsyncLifetime
         ["cloned ext4"] = ("clones.all.of = old", "[HA2265]", "accept=HA2265"),
         ["no fencing"] = ("fencing.power.agent = fence_dummy", "[HA2136]", "accept=HA2136"),
         ["fstab"] = ("resources.old.params.directory = /fstab", "on n2", "accept=HA2195"),
-        ["missing agent"] = ("resources.a.agent = \"ocf:lab:missing\"", "a runs on n2", "accept=HA2120"),
+        ["missing agent"] = ($"{Missing}, {Place("n2")}", "a would run on n2", "accept=HA2120"),
+        ["missing where it leaves"] = ($"{Missing}, {Place("n1")}", "", ""),
+        ["missing and disabled"] = ($"{Missing}, resources.a.meta.target-role = Stopped", "", ""),
+        ["missing fence agent"] = ("fencing.power.agent = fence_missing", "n2 could no longer fence n1", "accept=HA2120"),
+        ["cycle"] = ("groups.g.members = [b, kept], constraints.order.o { first = kept, then = b }", "[HA2034]", "accept=HA2034"),
         ["missing on a standby"] = ("resources.b.agent = \"ocf:lab:missing\"", "", ""),
         ["mask"] = ("resources.b.params.password = \"*****\"", "which is the mask", ""),
         ["parameter"] = ("resources.vip.params.lease = 1s", "lease", ""),
@@ -96,6 +102,8 @@ public sealed class GateTests : IAsyncLifetime
         Assert.False((await Tool("--delete", "--xml-text", "<primitive id=\"kept\"/>")).IsAccepted);
     }
 
+    private static string Place(string node) => $"constraints.location.l {{ rsc = a, node = {node}, score = INFINITY }}";
+
     private static Configuration Read(string text) => ClusterFileReader.ReadText(text).Configuration!;
 
     private Task Commit(string text) => _node.Propose(
@@ -115,7 +123,7 @@ public sealed class GateTests : IAsyncLifetime
         _node.Hosts = next =>
         [
             .. from one in next.Resources.OfType<Primitive>()
-               let code = one.Agent!.Type == "missing" ? "HA2120"
+               let code = one.Agent!.Type is "missing" or "fence_missing" ? "HA2120"
                    : one.Parameters.EffectiveValue("directory") == "/fstab" ? "HA2195" : null
                where code is not null
                select new HostReport("n2", code, one.Id, $"'{one.Id}' on n2: a problem", "", false),

@@ -45,7 +45,9 @@ internal sealed record ChangeReview(
             Call.Note($"Without --dry-run, the command would be refused. {open.Text} {open.Fix}");
         }
 
-        if (!Call.Json && plan.Changes.Any(line => line.StartsWith("+ resources.", StringComparison.Ordinal)))
+        if (!Call.Json && Change is CibChange.SetConfiguration { Configuration: var next }
+            && next.Resources.SelectMany(ResourceTree.Of)
+                .Any(one => ResourceIndex.PathTo(Cib.Configuration, one.Id) is []))
         {
             Call.Note("This preview assumes that the new resources are not running yet. If one is already running on several nodes, the cluster by default stops it everywhere and starts it on one node.");
         }
