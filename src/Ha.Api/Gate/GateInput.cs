@@ -47,11 +47,9 @@ internal sealed class GateInput(ReplicaView view, CibChange change, long now, Ag
     /// <summary>The predicted effect. It runs the scheduler twice, so it is computed only if a rule reads it.</summary>
     public Preview Preview => field ??= PreviewView.Of(Cib, change, now);
 
-    /// <summary>The nodes on which each resource would run after the change.</summary>
-    public ILookup<string, string> Targets => field ??=
-        PolicyEngine.Plan(MemberRoles.Apply(Cib, change).Cib, now, withReasons: false)
-        .Resources.SelectMany(one => one.Targets, (one, node) => (one.Id, Node: node))
-        .ToLookup(pair => pair.Id, pair => pair.Node);
+    /// <summary>The plan for each resource after the change.</summary>
+    public ILookup<string, ResourcePlan> Planned => field ??= PolicyEngine
+        .Plan(MemberRoles.Apply(Cib, change).Cib, now, withReasons: false).Resources.ToLookup(one => one.Id);
 
     /// <summary>The resources outside <see cref="Consents.Allowed"/> that would stop or move.</summary>
     public IReadOnlyList<string> Disturbed => Consents.Allowed is { } allowed ? Preview.Disturbed([.. allowed]) : [];

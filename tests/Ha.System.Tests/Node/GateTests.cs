@@ -114,8 +114,8 @@ public sealed class GateTests : IAsyncLifetime
     {
         await Commit(wanted);
         File.WriteAllBytes(PathOf("backup.tar"), BackupFile.Of(_node.View.Cib, "/nowhere", "/nowhere", DateTimeOffset.UnixEpoch));
-        File.WriteAllText(PathOf("resources.xml"), XElement.Parse(CibUpdate.TextOf(new ToolContext(_node.View.Cib, "n1", true, null)))
-            .Descendants("resources").Single().ToString());
+        File.WriteAllText(PathOf("configuration.xml"), XElement.Parse(CibUpdate.TextOf(new ToolContext(_node.View.Cib, "n1", true, null)))
+            .Descendants("configuration").Single().ToString());
         await Commit(Base);
         var (cib, started) = (_node.View.Cib, new HistoryEntry { Id = "a_last_0", Operation = OperationName.Start, CallId = 1 });
         var history = new ResourceHistory { ResourceId = "a", Agent = new("ocf", "lab", "a"), Entries = [started] };
@@ -142,7 +142,7 @@ public sealed class GateTests : IAsyncLifetime
             "restore" => await Command(consent, "restore", PathOf("backup.tar")),
             "api" => await Post($"v1/configuration?yes=true&{consent}", text),
             "api-rollback" => await Post($"v1/revisions/2/rollback?yes=true&{consent}", ""),
-            _ => await Tool("--replace", "--scope", "resources", "--xml-text", File.ReadAllText(PathOf("resources.xml"))),
+            _ => await Tool("--replace", "--scope", "configuration", "--xml-text", File.ReadAllText(PathOf("configuration.xml"))),
         };
     }
 

@@ -16,7 +16,7 @@ public sealed class LiveRehearsalTests
         world.Do($"{commands}; settle");
         var subject = RehearsalSubject.Of(world.Cib.Configuration).From(world.Cib, world.Now);
         var seed = RehearsalSchedule.Seeds([fault], 50)
-            .First(one => RehearsalSchedule.Of(subject, one).Nodes[0] == "n2");
+            .First(one => RehearsalSchedule.Of(subject, one) is { Nodes: ["n2", ..], Length.Ticks: 0 });
         var outcome = new RehearsalRun(subject, seed).Run();
         Assert.Equal(
             ["vip", "web"], outcome.Outages.Where(one => one.Down > TimeSpan.Zero).Select(one => one.Resource));

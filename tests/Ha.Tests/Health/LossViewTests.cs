@@ -29,10 +29,10 @@ public sealed class LossViewTests
         var world = new HealthWorld(HealthWorld.Pair);
         string Prediction() => Assert.Single(LossView.Of(world.Cib, ["n2"], world.Now).Services).Text;
         world.Configure(HealthWorld.Pair + "fencing.power.agent = fence_typo");
-        world.Do("settle until start power n1; answer start power on n1 missing");
+        world.Do("answer start power on n1 missing; answer start power on n2 missing; settle");
         Assert.StartsWith("www would be down. No remaining node could fence n2", Prediction(), StringComparison.Ordinal);
         world.Configure(HealthWorld.Pair);
-        world.Do("settle");
+        world.Do("answer start power on n1 ok; answer start power on n2 ok; settle");
         Assert.Equal("www would fail over from n2 to n1.", Prediction());
         Assert.DoesNotContain(world.Cib.Status.Find("n1")!.Attributes.SelectMany(set => set.Values), one => one.Name.StartsWith("fail-count-", StringComparison.Ordinal));
     }
