@@ -53,21 +53,81 @@ public sealed class RoleAlertsTests
         Assert.InRange(await sent.WaitAsync(TimeSpan.FromMinutes(1)), 0, 32 * 1024 * 1024);
     }
 
-    [Fact]
-    public async Task A_mail_server_without_line_ends_is_given_up()
+    [Theory]
+    [InlineData("")]
+    [InlineData("220 ")]
+    public async Task A_mail_server_without_line_ends_is_given_up(string start)
     {
         using var mail = new TcpListener(IPAddress.Loopback, 0);
         mail.Start();
-        var sent = Answer(mail, 1, new byte[64 * 1024 * 1024], waits: false);
+        var sent = Answer(mail, 1, [.. Encoding.ASCII.GetBytes(start), .. new byte[64 * 1024 * 1024]], waits: false);
+        var problem = Assert.Single(await Mail(mail, "a@example.org", "b@example.org"));
+        Assert.InRange(await sent.WaitAsync(TimeSpan.FromMinutes(1)), 0, 32 * 1024 * 1024);
+        Assert.Equal("Cannot send a mail alert: Smtp server returned an invalid response.", problem);
+    }
+
+    [Fact]
+    public async Task A_mail_reaches_each_recipient_also_without_a_domain()
+    {
+        using var mail = new TcpListener(IPAddress.Loopback, 0);
+        mail.Start();
+        var relay = Relay(mail);
+        Assert.Empty(await Mail(mail, "ha", "ops@example.org", "root"));
+        var lines = await relay.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.All(
+            [
+                $"MAIL FROM:<ha@{Dns.GetHostName()}>", "RCPT TO:<ops@example.org>", "RCPT TO:<root@localhost>",
+                "Subject: web on a: active", Change(VirtualRouterRole.Active).Describe(), "QUIT",
+            ],
+            line => Assert.Contains(line, lines));
+    }
+
+    [Fact]
+    public async Task A_refused_recipient_is_logged_with_the_reply()
+    {
+        using var mail = new TcpListener(IPAddress.Loopback, 0);
+        mail.Start();
+        var relay = Relay(mail);
+        var problem = Assert.Single(await Mail(mail, "ha@example.org", "unknown@example.org"));
+        Assert.DoesNotContain("DATA", await relay.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Contains("no such user", problem, StringComparison.Ordinal);
+    }
+
+    // Sends one alert, and returns what was logged.
+    private static async Task<List<string>> Mail(TcpListener server, string from, params string[] to)
+    {
         var problems = new List<string>();
-        var alerts = new VrrpAlerts { SmtpServer = $"{mail.LocalEndpoint}", SmtpFrom = "a@example.org", SmtpTo = ["b@example.org"] };
+        var alerts = new VrrpAlerts { SmtpServer = $"{server.LocalEndpoint}", SmtpFrom = from, SmtpTo = [.. to] };
         await using (var way = new RoleAlerts(alerts, "a", problems.Add))
         {
             way.Enqueue(Change(VirtualRouterRole.Active));
         }
 
-        await sent.WaitAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal(["Cannot send a mail alert: the mail server sent a line longer than 4096 characters"], problems);
+        return problems;
+    }
+
+    // Serves one SMTP connection, and returns the client's lines.
+    private static async Task<List<string>> Relay(TcpListener listener)
+    {
+        using var client = await listener.AcceptTcpClientAsync();
+        using var reader = new StreamReader(client.GetStream());
+        await client.GetStream().WriteAsync("220 relay\r\n"u8.ToArray());
+        var lines = new List<string>();
+        while (!lines.Contains("QUIT") && await reader.ReadLineAsync() is { } line)
+        {
+            lines.Add(line);
+            var reply = line switch
+            {
+                "DATA" => "354 go on\r\n",
+                "QUIT" => "221 bye\r\n",
+                "RCPT TO:<unknown@example.org>" => "550 no such user\r\n",
+                not "." when lines.Contains("DATA") => "",
+                _ => "250 ok\r\n",
+            };
+            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(reply));
+        }
+
+        return lines;
     }
 
     // How many bytes were taken of the last answer.
