@@ -11,6 +11,7 @@ Requires: /usr/bin/setpriv, /usr/bin/setsid
 Requires(pre): /usr/bin/grep, /usr/bin/install
 Requires(post): /usr/bin/find, /usr/bin/getent, /usr/bin/mktemp, /usr/sbin/groupadd
 Requires(preun): /usr/bin/grep
+Recommends: libpcap.so.1()(64bit)
 Suggests: resource-agents, nftables, corosync, python3
 AutoReqProv: no
 %global __os_install_post %{nil}

@@ -19,13 +19,15 @@ internal static class CapturedFrameView
     private const int AuthenticationFixedBytes = 12;
 
     /// <summary>Writes a frame's fields into an open JSON object.</summary>
+    /// <param name="number">The frame's number, starting at 1.</param>
+    /// <param name="timeNs">The time since the first frame.</param>
     /// <returns>The VRRP message, found directly in the IP payload or after an authentication header; empty if there is
     /// none.</returns>
     public static ReadOnlySpan<byte> Write(
-        Utf8JsonWriter json, in CapturedFrame at, ReadOnlySpan<byte> frame, LinkType link, out FrameParts parts)
+        Utf8JsonWriter json, int number, long timeNs, ReadOnlySpan<byte> frame, LinkType link, out FrameParts parts)
     {
-        json.WriteNumber("n", at.Number);
-        json.WriteNumber("t", at.TimeNs / 1_000_000_000m);
+        json.WriteNumber("n", number);
+        json.WriteNumber("t", timeNs / 1_000_000_000m);
         var isWhole = FrameCodec.TryDecode(frame, link, out parts);
         if (parts.PayloadAt > 0 && parts.SourceAt >= 0)
         {

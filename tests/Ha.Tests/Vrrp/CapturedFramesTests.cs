@@ -10,12 +10,12 @@ public sealed class CapturedFramesTests
 {
     public static TheoryData<string> Captures() => [.. GivenCaptures.Names()];
 
-    [Theory, Requires(Need.VrrpCaptures)]
+    [Theory, Requires(Need.VrrpCaptures, Need.Libpcap)]
     [MemberData(nameof(Captures))]
     public async Task Every_frame_decodes_as_expected(string name)
     {
         var expected = File.ReadAllLines(Path.Combine(GivenCaptures.Folder, "expected", $"{name}.jsonl"));
-        var (code, lines) = await Decode(GivenCaptures.PathOf(name));
+        var (code, lines, _) = await Decode(GivenCaptures.PathOf(name));
         Assert.Equal(0, code);
         Assert.Equal(expected.Length, lines.Count);
         foreach (var (want, got) in expected.Zip(lines))
@@ -24,7 +24,7 @@ public sealed class CapturedFramesTests
         }
     }
 
-    [Fact, Requires(Need.VrrpCaptures)]
+    [Fact, Requires(Need.VrrpCaptures, Need.Libpcap)]
     public async Task Every_crafted_frame_is_judged_as_each_document_has_it()
     {
         using var given = JsonDocument.Parse(
@@ -65,48 +65,45 @@ public sealed class CapturedFramesTests
         File.Delete(config);
     }
 
-    [Fact]
-    public void A_capture_of_each_byte_order_and_of_nanoseconds_is_read()
+    [Theory, Requires(Need.Libpcap)]
+    [InlineData(0xa1b2c3d4u, true, "1.000002")]
+    [InlineData(0xa1b2c3d4u, false, "1.000002")]
+    [InlineData(0xa1b23c4du, true, "1.000000002")]
+    [InlineData(0xa1b23c4du, false, "1.000000002")]
+    public async Task A_capture_of_each_byte_order_and_of_nanoseconds_is_read(uint magic, bool isBigEndian, string time)
     {
         byte[] frame = [.. Enumerable.Repeat((byte)0xff, 14)];
-        foreach (var (magic, big, ticks) in new[]
-        {
-            (0xa1b2c3d4u, true, 1000), (0xa1b2c3d4u, false, 1000), (0xa1b23c4du, true, 1), (0xa1b23c4du, false, 1),
-        })
-        {
-            var file = CaptureFile.Of(magic, big, 1, (5, 7, frame), (6, 9, frame));
-            var (capture, error) = Ha.Vrrp.Capture.PacketCapture.Read(file);
-            Assert.Equal("", error);
-            Assert.Equal([0, 1_000_000_000 + (2 * ticks)], capture!.Frames.Select(item => item.TimeNs));
-            Assert.All(capture.Frames, item => Assert.Equal(14, item.Length));
-        }
+        var (code, lines, error) = await Decode(
+            CaptureFile.Of(magic, isBigEndian, 1, (1_800_000_005, 7, frame), (1_800_000_006, 9, frame)));
+        Assert.Equal((0, ""), (code, error));
+        Assert.Equal(["0", time], lines.Select(line => JsonElement.Parse(line).GetProperty("t").GetRawText()));
+        Assert.All(lines, line => Assert.Contains("\"eth_type\":\"0xffff\"", line, StringComparison.Ordinal));
     }
 
-    [Theory]
-    [InlineData("0a0d0d0a1c0000004d3c2b1a", "is a pcapng file. Convert it with 'tcpdump -r FILE -w NEW.pcap'.")]
-    [InlineData("", "is not a packet capture. Create one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'")]
+    [Theory, Requires(Need.Libpcap)]
+    [InlineData("0a0d0d0a1c0000004d3c2b1a", "is not a readable packet capture (truncated")]
+    [InlineData("6e6f20636170747572650a", "is not a readable packet capture (unknown file format).")]
+    [InlineData("", "Create one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'")]
     [InlineData(
-        "d4c3b2a1020004000000000000000000ffff000065000000",
-        "has the unsupported link type 101. Only Ethernet (1) and Linux cooked captures (113, 276) are supported.")]
-    public void What_is_no_capture_is_said_to_be_none(string hex, string expected)
+        "d4c3b2a1020004000000000000000000ffff000069000000",
+        "has the unsupported link type 105. Only Ethernet (1) and Linux cooked captures (113, 276) are supported.")]
+    public async Task What_is_no_capture_is_said_to_be_none(string hex, string expected)
     {
-        var (capture, error) = Ha.Vrrp.Capture.PacketCapture.Read(Convert.FromHexString(hex));
-        Assert.Null(capture);
-        Assert.Equal(expected, error);
+        var (code, lines, error) = await Decode(Convert.FromHexString(hex));
+        Assert.Equal((65, 0), (code, lines.Count));
+        Assert.Contains(expected, error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Requires(Need.Libpcap)]
     public async Task A_file_that_is_cut_off_is_read_up_to_there_and_then_refused()
     {
-        var path = Path.GetTempFileName();
-        await File.WriteAllBytesAsync(path, CaptureFile.Of(0xa1b2c3d4, true, 1, (5, 7, new byte[20]))[..^3]);
-        using var output = new StringWriter();
-        using var error = new StringWriter();
-        Assert.Equal(65, await CommandTree.Run(["vrrp", "decode", path], output, error));
-        Assert.Contains("frame 1 at byte 24 is truncated", error.ToString(), StringComparison.Ordinal);
-        File.Delete(path);
-        Assert.Equal(65, await CommandTree.Run(["vrrp", "decode", path], output, error));
-        Assert.Contains($"{path} does not exist", error.ToString(), StringComparison.Ordinal);
+        var (code, lines, error) = await Decode(
+            CaptureFile.Of(0xa1b2c3d4, true, 1, (5, 7, new byte[20]), (6, 7, new byte[20]))[..^3]);
+        Assert.Equal((65, 1), (code, lines.Count));
+        Assert.Contains("frame 2 cannot be read (truncated", error, StringComparison.Ordinal);
+        (code, _, error) = await Decode("/nowhere/x.pcap");
+        Assert.Equal(65, code);
+        Assert.Contains("/nowhere/x.pcap does not exist", error, StringComparison.Ordinal);
     }
 
     [Theory] // The same advert behind one tag, behind two, and in both cooked forms.
@@ -123,8 +120,7 @@ public sealed class CapturedFramesTests
         using (var json = new Utf8JsonWriter(line))
         {
             json.WriteStartObject();
-            Ha.Cli.Text.CapturedFrameView.Write(
-                json, new(1, 0, 0, frame.Length), frame, (Ha.Vrrp.Capture.LinkType)link, out _);
+            Ha.Cli.Text.CapturedFrameView.Write(json, 1, 0, frame, (Ha.Vrrp.Capture.LinkType)link, out _);
             json.WriteEndObject();
         }
 
@@ -170,12 +166,21 @@ public sealed class CapturedFramesTests
         return text;
     }
 
-    private static async Task<(int Code, IReadOnlyList<string> Lines)> Decode(string path)
+    private static async Task<(int Code, IReadOnlyList<string> Lines, string Error)> Decode(byte[] file)
+    {
+        var path = Path.GetTempFileName();
+        await File.WriteAllBytesAsync(path, file);
+        var result = await Decode(path);
+        File.Delete(path);
+        return result;
+    }
+
+    private static async Task<(int Code, IReadOnlyList<string> Lines, string Error)> Decode(string path)
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
         var code = await CommandTree.Run(["vrrp", "decode", path], output, error);
-        return (code, output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        return (code, output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries), error.ToString());
     }
 
     // Numbers by value: 3.7e-05 and 0.000037 are the same.

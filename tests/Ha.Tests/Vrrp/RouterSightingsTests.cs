@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ha.Cli.Commands.VirtualRouters;
 using Ha.Vrrp.Capture;
 
 namespace Ha.Tests.Vrrp;
@@ -8,7 +9,7 @@ public sealed class RouterSightingsTests
     public static TheoryData<string> Captures() => [.. GivenCaptures.Names()];
 
     /// <summary>The captures come with a list of who was active when.</summary>
-    [Theory, Requires(Need.VrrpCaptures)]
+    [Theory, Requires(Need.VrrpCaptures, Need.Libpcap)]
     [MemberData(nameof(Captures))]
     public void Whoever_becomes_active_is_told(string name)
     {
@@ -32,15 +33,13 @@ public sealed class RouterSightingsTests
 
     private static List<Sighting> Read(string path)
     {
-        var bytes = File.ReadAllBytes(path);
-        var (capture, error) = PacketCapture.Read(bytes);
+        using var source = CaptureSource.Read(path, "", out var error);
         Assert.Equal("", error);
         var sightings = new RouterSightings();
         var told = new List<Sighting>();
-        foreach (var frame in capture!.Frames)
+        while (source!.Next(out var frame) == CaptureStep.Frame)
         {
-            told.AddRange(sightings.OnFrame(
-                bytes.AsSpan(frame.At, frame.Length), capture.Link, TimeSpan.FromTicks(frame.TimeNs / 100)));
+            told.AddRange(sightings.OnFrame(frame, source.Link, source.At));
         }
 
         return told;

@@ -25,6 +25,9 @@ internal sealed class CaptureSource : IDisposable
     private const int ReadTimeoutMs = 200;
     private const int MaxFrameBytes = 65_535;
 
+    // The range of a timestamp in a pcap file. One in a damaged pcapng file would overflow as nanoseconds.
+    private const long MaxSeconds = 1L << 32;
+
     private readonly PcapDevice _device;
 
     private CaptureSource(PcapDevice device) => _device = device;
@@ -33,7 +36,13 @@ internal sealed class CaptureSource : IDisposable
     public LinkType Link => (LinkType)(int)_device.LinkType;
 
     /// <summary>The timestamp of the last frame, relative to the Unix epoch.</summary>
-    public TimeSpan At { get; private set; }
+    public long AtNs { get; private set; }
+
+    /// <inheritdoc cref="AtNs"/>
+    public TimeSpan At => TimeSpan.FromTicks(AtNs / TimeSpan.NanosecondsPerTick);
+
+    /// <summary>Why the capture ended early; null if it did not.</summary>
+    public string? Error { get; private set; }
 
     /// <summary>Starts a passive capture on a network interface. Returns null on failure.</summary>
     /// <param name="name">The interface name, as shown by <c>ip link</c>.</param>
@@ -68,12 +77,13 @@ internal sealed class CaptureSource : IDisposable
         {
             case GetPacketStatus.PacketRead:
                 frame = packet.Data;
-                var timeval = packet.Header.Timeval;
-                At = TimeSpan.FromSeconds((long)timeval.Seconds)
-                    + TimeSpan.FromMicroseconds((long)timeval.MicroSeconds);
+                AtNs = (long)(packet.Header.Timeval.Value % MaxSeconds * 1_000_000_000);
                 return CaptureStep.Frame;
             case GetPacketStatus.ReadTimeout:
                 return CaptureStep.Quiet;
+            case GetPacketStatus.Error:
+                Error = _device.LastError;
+                return CaptureStep.End;
             default:
                 return CaptureStep.End;
         }
@@ -92,6 +102,7 @@ internal sealed class CaptureSource : IDisposable
                 ReadTimeout = ReadTimeoutMs,
                 Snaplen = MaxFrameBytes,
                 Immediate = true,
+                TimestampResolution = device is CaptureFileReaderDevice ? TimestampResolution.Nanosecond : null,
             });
             if (filter.Length > 0)
             {
@@ -108,9 +119,16 @@ internal sealed class CaptureSource : IDisposable
             error = $"{name} has the unsupported link type {(int)source.Link}. Only Ethernet (1) and Linux cooked captures "
                 + "(113, 276) are supported.";
         }
-        catch (DllNotFoundException)
+        catch (Exception e) when (e is DllNotFoundException or PlatformNotSupportedException)
         {
+            // For a file, SharpPcap takes a missing library for one that is too old for nanoseconds.
             error = $"This command requires libpcap. To install it, {Distribution.Host.Install(Distribution.Host.Packages.Libpcap)}.";
+        }
+        catch (PcapException e) when (device is CaptureFileReaderDevice { Opened: false })
+        {
+            error = Path.Exists(name)
+                ? $"{name} is not a readable packet capture ({e.Message.Split(": ")[^1]}). Create one with: tcpdump -w FILE 'ip proto 112 or ip6 proto 112 or arp'"
+                : $"{UserText.Printable(name)} does not exist. Create a capture with: tcpdump -w {UserText.Printable(name)} 'ip proto 112'";
         }
         catch (Exception e) when (e is PcapException or InvalidOperationException)
         {
