@@ -7,6 +7,8 @@ namespace Ha.Daemon.Hosting;
 internal static class BackgroundProcess
 {
     /// <summary>Tells the child to exit when its standard input ends, so that it cannot outlive the daemon.</summary>
+    /// <remarks>KillOnParentExit is a setting of the child's first thread. It is lost if another thread calls execve,
+    /// and <c>ha rehearse</c> re-executes itself from a command handler, which can run on any thread.</remarks>
     public const string ExitOnEofVariable = "HA_END_WITH_INPUT";
 
     /// <summary>Runs the child to its end, or kills it when the token is canceled.</summary>
@@ -30,6 +32,7 @@ internal static class BackgroundProcess
             start.Environment[ExitOnEofVariable] = "1";
         }
 
+        // Process.RunAndCaptureTextAsync neither writes input nor gives the PID of the running child.
         using var process = Process.Start(start)!;
         try
         {

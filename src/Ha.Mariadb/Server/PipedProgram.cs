@@ -7,6 +7,8 @@ namespace Ha.Mariadb.Server;
 
 /// <summary>A child process that runs under the server's account and streams bulk data through pipes, without storing
 /// it.</summary>
+/// <remarks>Process.RunAsync and its relatives give no access to the streams. KillOnParentExit would have no effect,
+/// because the kernel clears that setting when the child changes its user.</remarks>
 internal sealed class PipedProgram : IDisposable
 {
     // Only the end of stderr is kept, because that is where the cause of a failure appears.

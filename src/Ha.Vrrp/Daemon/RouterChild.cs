@@ -62,23 +62,23 @@ internal sealed class RouterChild : IRouterProcess
             _directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         await File.WriteAllTextAsync(ParameterFile, TextOf(parameters), cancel);
         File.SetUnixFileMode(ParameterFile, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        var start = new ProcessStartInfo("/usr/bin/setsid") { UseShellExecute = false, WorkingDirectory = "/" };
-        foreach (var word in (string[])
-            [Path.Combine(AppContext.BaseDirectory, "ha"), "vrrp", "member", ParameterFile, "--control", Control])
+        var start = new ProcessStartInfo(
+            Path.Combine(AppContext.BaseDirectory, "ha"), ["vrrp", "member", ParameterFile, "--control", Control])
         {
-            start.ArgumentList.Add(word);
-        }
-
+            StartDetached = true,
+            StandardOutputHandle = Console.OpenStandardOutputHandle(),
+            StandardErrorHandle = Console.OpenStandardErrorHandle(),
+            WorkingDirectory = "/",
+        };
         _isBeginning = true;
         try
         {
-            using var process = Process.Start(start);
+            using var process = Process.Start(start)!;
             for (var began = _time.GetTimestamp(); Role is null;)
             {
-                if (process is null || process.HasExited)
+                if (process.HasExited)
                 {
-                    return $"the VRRP process exited with status {process?.ExitCode.ToString(CultureInfo.InvariantCulture) ?? "unknown"} during "
-                        + "startup; see the journal for the reason";
+                    return $"the VRRP process exited with status {process.ExitCode} during startup; see the journal for the reason";
                 }
 
                 if (_time.GetElapsedTime(began) > limit)

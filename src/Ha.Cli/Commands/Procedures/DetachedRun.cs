@@ -25,12 +25,18 @@ internal sealed class DetachedRun : IDisposable
         (_output, _error) = (Create("stdout"), Create("stderr"));
         string[] scope = Directory.Exists("/run/systemd/system")
             ? ["systemd-run", "--scope", "--quiet", "--collect", $"--unit={Path.GetFileName(OutputDirectory)}"] : [];
+
+        // The shell opens the files with O_APPEND, which File.OpenHandle lacks. A script may reopen /dev/stderr.
         var start = new ProcessStartInfo(
             "/bin/sh",
             [
-                "-c", "exec \"$@\" >> \"$0/stdout\" 2>> \"$0/stderr\"", OutputDirectory, "setsid", "--wait", .. scope,
+                "-c", "exec \"$@\" >> \"$0/stdout\" 2>> \"$0/stderr\"", OutputDirectory, .. scope,
                 Path.Combine(AppContext.BaseDirectory, "ha"),
-            ]);
+            ])
+        {
+            StartDetached = true,
+            StandardInputHandle = Console.OpenStandardInputHandle(),
+        };
         start.Environment[Variable] = JsonSerializer.Serialize(arguments, ReplyJson.Default.StringArray);
         _process = Process.Start(start)!;
     }
