@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Ha.Resources.Linux.Rtnetlink;
 using Ha.Vrrp.Config.Routes;
 
 namespace Ha.Vrrp.Network;

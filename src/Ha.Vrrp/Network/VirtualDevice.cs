@@ -38,8 +38,7 @@ internal static class VirtualDevice
         if (device is null)
         {
             Remove(netlink, name);
-            Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
-            error = netlink.Request(message[..LinkMessageCodec.EncodeMacvlan(name, parent.Index, hardware, message)]);
+            error = netlink.Request(LinkMessageCodec.EncodeMacvlan(name, parent.Index, hardware));
             device = error == 0 ? LinkDevice.Find(name) : null;
         }
 

@@ -17,8 +17,8 @@ internal static class LinkMessageCodec
     public const ushort New = 16;
     public const ushort Delete = 17;
 
-    /// <summary>The maximum size of an encoded message.</summary>
-    public const int MaxBytes = 256;
+    /// <summary>The size of a message without attributes.</summary>
+    public const int MaxBytes = HeaderBytes + LinkHeaderBytes;
 
     /// <summary>The maximum length of an interface name.</summary>
     public const int MaxName = 15;
@@ -43,51 +43,36 @@ internal static class LinkMessageCodec
 
     /// <summary>Encodes a request to create a macvlan interface with the given MAC address on a parent interface. The
     /// new interface is initially down.</summary>
-    /// <returns>The message length in bytes.</returns>
-    public static int EncodeMacvlan(string name, int parent, ReadOnlySpan<byte> hardware, Span<byte> message)
+    public static byte[] EncodeMacvlan(string name, int parent, ReadOnlySpan<byte> hardware)
     {
-        Must.Hold(name.Length <= MaxName);
-        var at = Begin(message, New, RequestWithAck | CreateOnly, 0, 0, 0);
-        Span<byte> text = stackalloc byte[MaxName + 1];
-        text.Clear();
-        var length = Encoding.ASCII.GetBytes(name, text);
-        Span<byte> number = stackalloc byte[4];
-        at = Put(message, at, Name, text[..(length + 1)]);
-        at = Put(message, at, Address, hardware);
-        BinaryPrimitives.WriteInt32LittleEndian(number, parent);
-        at = Put(message, at, Parent, number);
-        var info = at;
-        at = Put(message, at, Info, []);
-        at = Put(message, at, InfoKind, "macvlan"u8);
-        var data = at;
-        at = Put(message, at, InfoData, []);
-        BinaryPrimitives.WriteUInt32LittleEndian(number, Private);
-        at = Put(message, at, MacvlanMode, number);
-        BinaryPrimitives.WriteUInt16LittleEndian(message[data..], (ushort)(at - data));
-        BinaryPrimitives.WriteUInt16LittleEndian(message[info..], (ushort)(at - info));
-        return End(message, at);
+        var message = BeginCreate(name);
+        message.Put(Address, hardware);
+        message.Put(Parent, (uint)parent);
+        var info = message.Open(Info);
+        message.Put(InfoKind, "macvlan"u8);
+        var data = message.Open(InfoData);
+        message.Put(MacvlanMode, Private);
+        message.Close(data);
+        message.Close(info);
+        return message.ToArray();
     }
 
     /// <summary>Encodes a request to create an interface of a kind that needs no settings, such as "dummy".</summary>
-    /// <returns>The message length in bytes.</returns>
-    public static int EncodeCreate(string name, string kind, Span<byte> message)
+    public static byte[] EncodeCreate(string name, string kind)
     {
-        Must.Hold(name.Length <= MaxName);
-        var info = Put(
-            message, Begin(message, New, RequestWithAck | CreateOnly, 0, 0, 0), Name,
-            Encoding.ASCII.GetBytes($"{name}\0"));
-        var at = Put(message, Put(message, info, Info, []), InfoKind, Encoding.ASCII.GetBytes(kind));
-        BinaryPrimitives.WriteUInt16LittleEndian(message[info..], (ushort)(at - info));
-        return End(message, at);
+        var message = BeginCreate(name);
+        var info = message.Open(Info);
+        message.Put(InfoKind, Encoding.ASCII.GetBytes(kind));
+        message.Close(info);
+        return message.ToArray();
     }
 
-    /// <summary>Encodes a request to set an interface up or down.</summary>
+    /// <summary>Encodes a request to set an interface up or down, without allocating.</summary>
     public static int EncodeSetUp(int device, bool isUp, Span<byte> message) =>
-        End(message, Begin(message, New, RequestWithAck, device, isUp ? Up : 0, Up));
+        Encode(message, New, device, isUp ? Up : 0, Up);
 
     /// <summary>Encodes a request to delete an interface.</summary>
-    public static int EncodeDelete(int device, Span<byte> message) =>
-        End(message, Begin(message, Delete, RequestWithAck, device, 0, 0));
+    public static int EncodeDelete(int device, Span<byte> message) => Encode(message, Delete, device, 0, 0);
 
     /// <summary>Decodes an RTM_NEWLINK or RTM_DELLINK message.</summary>
     /// <returns>False for any other message. Never throws or allocates.</returns>
@@ -112,28 +97,24 @@ internal static class LinkMessageCodec
         return true;
     }
 
-    private static int Begin(Span<byte> message, ushort type, ushort flags, int device, uint state, uint change)
+    private static NetlinkWriter BeginCreate(string name)
+    {
+        Must.Hold(name.Length <= MaxName);
+        var message = new NetlinkWriter(New, RequestWithAck | CreateOnly);
+        message.Bytes(new byte[LinkHeaderBytes]);
+        message.Put(Name, Encoding.ASCII.GetBytes($"{name}\0"));
+        return message;
+    }
+
+    private static int Encode(Span<byte> message, ushort type, int device, uint state, uint change)
     {
         message[..MaxBytes].Clear();
+        BinaryPrimitives.WriteInt32LittleEndian(message, MaxBytes);
         BinaryPrimitives.WriteUInt16LittleEndian(message[4..], type);
-        BinaryPrimitives.WriteUInt16LittleEndian(message[6..], flags);
+        BinaryPrimitives.WriteUInt16LittleEndian(message[6..], RequestWithAck);
         BinaryPrimitives.WriteInt32LittleEndian(message[20..], device);
         BinaryPrimitives.WriteUInt32LittleEndian(message[24..], state);
         BinaryPrimitives.WriteUInt32LittleEndian(message[28..], change);
-        return HeaderBytes + LinkHeaderBytes;
-    }
-
-    private static int End(Span<byte> message, int length)
-    {
-        BinaryPrimitives.WriteUInt32LittleEndian(message, (uint)length);
-        return length;
-    }
-
-    private static int Put(Span<byte> message, int at, ushort type, ReadOnlySpan<byte> value)
-    {
-        BinaryPrimitives.WriteUInt16LittleEndian(message[at..], (ushort)(4 + value.Length));
-        BinaryPrimitives.WriteUInt16LittleEndian(message[(at + 2)..], type);
-        value.CopyTo(message[(at + 4)..]);
-        return at + ((4 + value.Length + 3) & ~3);
+        return MaxBytes;
     }
 }

@@ -61,7 +61,7 @@ internal static class Netlink
         {
             if (IndexOf(name) == 0)
             {
-                result = SendRequest(message[..LinkMessageCodec.EncodeCreate(name, kind, message)]);
+                result = SendRequest(LinkMessageCodec.EncodeCreate(name, kind));
             }
         }
 

@@ -104,7 +104,7 @@ public sealed class LinkFrameTests
     [Fact]
     public void Requests_for_devices_read_back_as_what_the_kernel_says_of_them()
     {
-        Span<byte> message = stackalloc byte[LinkMessageCodec.MaxBytes];
+        Span<byte> message = stackalloc byte[AddressMessageCodec.MaxBytes];
         var length = LinkMessageCodec.EncodeSetUp(7, true, message);
         Assert.True(LinkMessageCodec.TryDecode(message[..length], out var state));
         Assert.Equal(new LinkState(false, 7, true, false), state);

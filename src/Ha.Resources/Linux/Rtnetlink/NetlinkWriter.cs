@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Ha.Vrrp.Network;
+namespace Ha.Resources.Linux.Rtnetlink;
 
 /// <summary>Builds a netlink message whose length is not known in advance. Integers are little-endian, the byte order
 /// of the target architecture. Source: netlink(7).</summary>
