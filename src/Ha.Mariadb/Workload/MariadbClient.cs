@@ -7,13 +7,13 @@ using MySqlConnector;
 
 namespace Ha.Mariadb.Workload;
 
-/// <summary>One MariaDB client of the failover test. It has its own connection and reconnects whenever that
-/// breaks.</summary>
+/// <summary>One MariaDB client of the failover test.</summary>
 /// <param name="probe">Detects when the server's port is reachable.</param>
 /// <param name="firstTimeout">The initial timeout of a connection attempt.</param>
-/// <param name="began">The timestamp at which the test started.</param>
+/// <param name="now">Returns the time since the start of the test.</param>
 internal sealed class MariadbClient(
-    WorkloadPlan plan, PortProbe probe, TimeSpan firstTimeout, TimeProvider time, long began) : IDisposable
+    WorkloadPlan plan, PortProbe probe, TimeSpan firstTimeout, TimeProvider time, Func<TimeSpan> now)
+    : IWorkloadClient<ServerAttempt, ServerRead>
 {
     // Executable comments: only MariaDB runs the /*M! form, and only MySQL runs the /*!80000 form.
     private const string Position = "/*M! @@global.gtid_binlog_pos */ /*!80000 @@global.gtid_executed */";
@@ -21,61 +21,42 @@ internal sealed class MariadbClient(
 
     private MySqlConnection? _connection;
 
-    /// <summary>Inserts numbered rows until canceled, retrying each row until it is acknowledged.</summary>
-    public async Task<List<ServerAttempt>> Write(int writer, CancellationToken cancel)
+    /// <inheritdoc/>
+    public async Task<(ServerAttempt, AttemptOutcome)> Write(int writer, int number, CancellationToken cancel)
     {
-        var attempts = new List<ServerAttempt>();
-        for (var number = 1; !cancel.IsCancellationRequested;)
-        {
-            var text = string.Create(
-                CultureInfo.InvariantCulture,
-                $"insert ignore into {MariadbWorkload.TableOf(plan)} values ({writer}, {number}, @@server_id); ")
-                + $"select row_count(), @@server_id, if(row_count() > 0, {Written}, {Position})";
-            var beganAt = Now;
-            var (outcome, rows, error) = await Query(text, cancel);
-            var answer = rows is [[var made, var server, var gtid], ..]
-                ? (IsNew: made != "0", Server: uint.Parse(server, CultureInfo.InvariantCulture), Number: GtidText.NumberOf(gtid))
-                : default;
-            attempts.Add(new ServerAttempt(
-                new WorkloadAttempt(writer, number, beganAt, Now, outcome, 0, answer.IsNew, error), answer.Server,
-                    answer.Number));
-            var isDone = outcome == AttemptOutcome.Acknowledged;
-            number += isDone ? 1 : 0;
-            await Pause(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
-        }
-
-        return attempts;
+        var text = string.Create(
+            CultureInfo.InvariantCulture,
+            $"insert ignore into {MariadbWorkload.TableOf(plan)} values ({writer}, {number}, @@server_id); ")
+            + $"select row_count(), @@server_id, if(row_count() > 0, {Written}, {Position})";
+        var beganAt = now();
+        var (outcome, rows, error) = await Query(text, cancel);
+        var answer = rows is [[var made, var server, var gtid], ..]
+            ? (IsNew: made != "0", Server: uint.Parse(server, CultureInfo.InvariantCulture), Number: GtidText.NumberOf(gtid))
+            : default;
+        var attempt = new WorkloadAttempt(writer, number, beganAt, now(), outcome, 0, answer.IsNew, error);
+        return (new ServerAttempt(attempt, answer.Server, answer.Number), outcome);
     }
 
-    /// <summary>Repeatedly reads each writer's highest row number until canceled.</summary>
-    public async Task<List<ServerRead>> Read(CancellationToken cancel)
+    /// <inheritdoc/>
+    public async Task<ServerRead?> Read(CancellationToken cancel)
     {
-        var reads = new List<ServerRead>();
         var text = $"select @@server_id, {Position}; "
             + $"select writer, max(number) from {MariadbWorkload.TableOf(plan)} where writer > 0 group by writer";
-        while (!cancel.IsCancellationRequested)
+        var beganAt = now();
+        if (await Query(text, cancel) is not (AttemptOutcome.Acknowledged, [[var server, var gtid], .. var rows], _))
         {
-            var beganAt = Now;
-            var (outcome, rows, _) = await Query(text, cancel);
-            if (outcome == AttemptOutcome.Acknowledged && rows is [[var server, var gtid], ..])
-            {
-                var highest = ValueMap<int>.Of(rows.Skip(1).Select(row =>
-                    new KeyValuePair<string, int>(row[0], int.Parse(row[1], CultureInfo.InvariantCulture))));
-                reads.Add(new ServerRead(
-                    new WorkloadRead(beganAt, Now, 0, highest), uint.Parse(server, CultureInfo.InvariantCulture),
-                        GtidText.NumberOf(gtid)));
-            }
-
-            await Pause(TimeSpan.FromMilliseconds(10), cancel);
+            return null;
         }
 
-        return reads;
+        var highest = ValueMap<int>.Of(
+            rows.Select(row => KeyValuePair.Create(row[0], int.Parse(row[1], CultureInfo.InvariantCulture))));
+        return new ServerRead(
+            new WorkloadRead(beganAt, now(), 0, highest), uint.Parse(server, CultureInfo.InvariantCulture),
+            GtidText.NumberOf(gtid));
     }
 
     /// <inheritdoc/>
     public void Dispose() => CloseSession();
-
-    private TimeSpan Now => time.GetElapsedTime(began);
 
     // Runs the statements and returns the rows of all result sets.
     private async Task<(AttemptOutcome Outcome, List<string[]> Rows, string Error)> Query(
@@ -138,13 +119,5 @@ internal sealed class MariadbClient(
     {
         MariadbWorkload.Close(_connection);
         _connection = null;
-    }
-
-    private async Task Pause(TimeSpan pause, CancellationToken cancel)
-    {
-        if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
-        {
-            await Task.Delay(pause, time, CancellationToken.None);
-        }
     }
 }

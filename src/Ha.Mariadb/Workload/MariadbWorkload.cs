@@ -28,25 +28,14 @@ public static class MariadbWorkload
             + "(writer int, number int, server int unsigned, primary key (writer, number)) engine = InnoDB",
             WorkloadPlan.PrepareTimeout, s_timeout, time);
         var connectTimeout = await MeasureConnectTimeout(plan, probe, time);
-        using var limit = new CancellationTokenSource(plan.Length, time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
-        var began = time.GetTimestamp();
-        var clients = Enumerable.Range(0, plan.Writers + plan.Readers)
-            .Select(_ => new MariadbClient(plan, probe, connectTimeout, time, began)).ToList();
-        var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
-        var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
-        await during(end.Token);
-        var attempts = (await Task.WhenAll(writing)).SelectMany(each => each).ToList();
-        var reads = (await Task.WhenAll(reading)).SelectMany(each => each).ToList();
-        var length = time.GetElapsedTime(began);
-        clients.ForEach(client => client.Dispose());
+        var (attempts, reads, length) = await WorkloadRun.Clients(
+            plan, now => new MariadbClient(plan, probe, connectTimeout, time, now), during, time, cancel);
 
         // Commit one write first, so that the final rows are read from a working primary.
         await ExecuteWithRetry(plan, $"replace into {TableOf(plan)} values (0, 0, 0)", s_timeout, plan.SettleTimeout, time);
         var rows = await WithRetry(
-            plan, (connection, _) => Rows(plan, connection), plan.SettleTimeout, plan.SettleTimeout,
-                time);
-        return ServerTimelines.History(attempts, reads, rows, length);
+            plan, connection => Rows(plan, connection), plan.SettleTimeout, plan.SettleTimeout, time);
+        return ServerTimelines.History([.. attempts.SelectMany(each => each)], reads, rows, length);
     }
 
     /// <summary>Drops the test table.</summary>
@@ -175,42 +164,31 @@ public static class MariadbWorkload
     private static Task ExecuteWithRetry(
         WorkloadPlan plan, string text, TimeSpan each, TimeSpan limit, TimeProvider time) => WithRetry(
         plan,
-        async (connection, _) =>
+        async connection =>
         {
             await using var command = new MySqlCommand(text, connection);
             return await command.ExecuteNonQueryAsync(CancellationToken.None);
         },
         each, limit, time);
 
-    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
-    // request.
-    private static async Task<T> WithRetry<T>(
-        WorkloadPlan plan, Func<MySqlConnection, CancellationToken, Task<T>> act, TimeSpan each,
-        TimeSpan limit, TimeProvider time)
+    private static Task<T> WithRetry<T>(
+        WorkloadPlan plan, Func<MySqlConnection, Task<T>> act, TimeSpan each, TimeSpan limit, TimeProvider time)
     {
-        var began = time.GetTimestamp();
         var probe = new PortProbe(plan, time);
 
         // Downtime is not being measured here, so a short connection timeout is needed only if there are other hosts to
         // try.
         var firstTimeout = plan.Host.Contains(',', StringComparison.Ordinal) ? s_firstTimeout : s_maxTimeout;
-        while (true)
+        return WorkloadRun.Retry(
+            Once, e => e is MySqlException or IOException,
+            e => new IOException("no server accepted a write before the timeout", e), each, limit, time);
+
+        async Task<T> Once(CancellationToken deadline)
         {
-            using var deadline = new CancellationTokenSource(each, time);
-            MySqlConnection? connection = null;
+            var connection = await Open(plan, probe, firstTimeout, deadline);
             try
             {
-                connection = await Open(plan, probe, firstTimeout, deadline.Token);
-                return await act(connection, deadline.Token).WaitAsync(deadline.Token);
-            }
-            catch (Exception e) when (e is MySqlException or OperationCanceledException or IOException
-                && time.GetElapsedTime(began) < limit)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
-            }
-            catch (OperationCanceledException e)
-            {
-                throw new IOException("no server accepted a write before the timeout", e);
+                return await act(connection).WaitAsync(deadline);
             }
             finally
             {

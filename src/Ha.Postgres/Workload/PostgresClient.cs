@@ -6,11 +6,11 @@ using Npgsql;
 
 namespace Ha.Postgres.Workload;
 
-/// <summary>One PostgreSQL client of the failover test. It has its own connection and reconnects whenever that
-/// breaks.</summary>
-/// <param name="began">The timestamp at which the test started.</param>
-internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan plan, TimeProvider time, long began)
-    : IDisposable
+/// <summary>One PostgreSQL client of the failover test.</summary>
+/// <param name="now">Returns the time since the start of the test.</param>
+internal sealed class PostgresClient(
+    PrimaryConnector connector, WorkloadPlan plan, TimeProvider time, Func<TimeSpan> now)
+    : IWorkloadClient<WorkloadAttempt, WorkloadRead>
 {
     private const string Timeline =
         "('x' || substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int";
@@ -18,60 +18,36 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
     private NpgsqlConnection? _connection;
     private string _notice = "";
 
-    /// <summary>Inserts numbered rows until canceled, retrying each row until it is acknowledged.</summary>
-    public async Task<List<WorkloadAttempt>> Write(int writer, CancellationToken cancel)
+    /// <inheritdoc/>
+    public async Task<(WorkloadAttempt, AttemptOutcome)> Write(int writer, int number, CancellationToken cancel)
     {
-        var attempts = new List<WorkloadAttempt>();
         var text = $"with made as (insert into {plan.Table} (writer, number, timeline) values "
             + $"(@writer, @number, {Timeline}) on conflict do nothing returning 1) "
             + $"select {Timeline}, (select count(*) from made)::int";
-        for (var number = 1; !cancel.IsCancellationRequested;)
-        {
-            var beganAt = Now;
-            var (outcome, values, error) = await Query(
-                text, [new("writer", writer), new("number", number)], Two, cancel);
-            attempts.Add(new WorkloadAttempt(
-                writer, number, beganAt, Now, outcome, values.Item1, values.Item2 > 0, error));
-            number += outcome == AttemptOutcome.Acknowledged ? 1 : 0;
-            await Pause(outcome == AttemptOutcome.Acknowledged ? plan.Pause : plan.ReconnectDelay, cancel);
-        }
-
-        return attempts;
+        var beganAt = now();
+        var (outcome, (timeline, made), error) = await Query(
+            text, [new("writer", writer), new("number", number)], Two, cancel);
+        return (new WorkloadAttempt(writer, number, beganAt, now(), outcome, timeline, made > 0, error), outcome);
     }
 
-    /// <summary>Repeatedly reads each writer's highest row number until canceled.</summary>
-    public async Task<List<WorkloadRead>> Read(CancellationToken cancel)
+    /// <inheritdoc/>
+    public async Task<WorkloadRead?> Read(CancellationToken cancel)
     {
-        var reads = new List<WorkloadRead>();
-
         // One index lookup per writer, so that the cost of a read does not grow with the table.
         var text = $"select {Timeline}, coalesce((select string_agg(writer || ':' || most, ' ') from "
             + $"generate_series(1, {plan.Writers}) as writer, lateral "
             + $"(select max(number) as most from {plan.Table} where writer = writer.writer) as each), '')";
-        while (!cancel.IsCancellationRequested)
-        {
-            var beganAt = Now;
-            var (outcome, values, _) = await Query(
-                text, [], reader => (reader.GetInt32(0), reader.GetString(1)), cancel);
-            if (outcome == AttemptOutcome.Acknowledged)
-            {
-                reads.Add(new WorkloadRead(beganAt, Now, values.Item1, ValueMap<int>.Of(values.Item2
-                    .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-                    .Select(pair => pair.Split(':'))
-                    .Select(pair => new KeyValuePair<string, int>(
-                        pair[0], int.Parse(pair[1], CultureInfo.InvariantCulture))))));
-            }
-
-            await Pause(TimeSpan.FromMilliseconds(10), cancel);
-        }
-
-        return reads;
+        var beganAt = now();
+        var (outcome, (timeline, highest), _) = await Query(
+            text, [], reader => (reader.GetInt32(0), reader.GetString(1)), cancel);
+        return outcome != AttemptOutcome.Acknowledged ? null : new(beganAt, now(), timeline, ValueMap<int>.Of(highest
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(pair => pair.Split(':'))
+            .Select(pair => KeyValuePair.Create(pair[0], int.Parse(pair[1], CultureInfo.InvariantCulture)))));
     }
 
     /// <inheritdoc/>
     public void Dispose() => CloseSession();
-
-    private TimeSpan Now => time.GetElapsedTime(began);
 
     private static (int, int) Two(NpgsqlDataReader reader) => (reader.GetInt32(0), reader.GetInt32(1));
 
@@ -159,14 +135,6 @@ internal sealed class PostgresClient(PrimaryConnector connector, WorkloadPlan pl
         {
             _connection = null;
             PrimaryConnector.Close(connection);
-        }
-    }
-
-    private async Task Pause(TimeSpan pause, CancellationToken cancel)
-    {
-        if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
-        {
-            await Task.Delay(pause, time, CancellationToken.None);
         }
     }
 }

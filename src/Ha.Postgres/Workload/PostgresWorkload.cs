@@ -27,30 +27,16 @@ public static class PostgresWorkload
             $"drop table if exists {plan.Table}; create table {plan.Table} "
             + "(writer int, number int, timeline int, primary key (writer, number))",
             WorkloadPlan.PrepareTimeout, s_timeout, time);
-        using var limit = new CancellationTokenSource(plan.Length, time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
-        var began = time.GetTimestamp();
-        var clients = new List<PostgresClient>();
-        PostgresClient Client()
-        {
-            clients.Add(new PostgresClient(connector, plan, time, began));
-            return clients[^1];
-        }
-
-        var writers = Enumerable.Range(1, plan.Writers).Select(number => Client().Write(number, end.Token)).ToList();
-        var readers = Enumerable.Range(1, plan.Readers).Select(_ => Client().Read(end.Token)).ToList();
-        await during(end.Token);
-        var attempts = (await Task.WhenAll(writers)).SelectMany(each => each).ToValueList();
-        var reads = (await Task.WhenAll(readers)).SelectMany(each => each).ToValueList();
-        var length = time.GetElapsedTime(began);
-        clients.ForEach(client => client.Dispose());
+        var (attempts, reads, length) = await WorkloadRun.Clients(
+            plan, now => new PostgresClient(connector, plan, time, now), during, time, cancel);
 
         // Commit one write first, so that the final rows are read from a working primary. They are read without the
         // index, which could hide duplicates.
         await ExecuteWithRetry(
             connector, $"insert into {plan.Table} values (0, 0, 0) on conflict do nothing",
             s_timeout, plan.SettleTimeout, time);
-        return new WorkloadHistory(attempts, reads, await Rows(plan, connector, time), length);
+        return new WorkloadHistory(
+            [.. attempts.SelectMany(each => each)], [.. reads], await Rows(plan, connector, time), length);
     }
 
     /// <summary>Drops the test table.</summary>
@@ -97,30 +83,10 @@ public static class PostgresWorkload
         },
         each, limit, time);
 
-    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
-    // request.
-    private static async Task<T> WithRetry<T>(
-        Func<CancellationToken, Task<T>> act, TimeSpan each, TimeSpan limit, TimeProvider time)
-    {
-        var began = time.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                using var deadline = new CancellationTokenSource(each, time);
-                return await act(deadline.Token);
-            }
-            catch (Exception e) when (e is NpgsqlException or OperationCanceledException or IOException
-                && time.GetElapsedTime(began) < limit)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
-            }
-            catch (OperationCanceledException e)
-            {
-                throw new NpgsqlException("no primary responded before the timeout", e);
-            }
-        }
-    }
+    private static Task<T> WithRetry<T>(
+        Func<CancellationToken, Task<T>> act, TimeSpan each, TimeSpan limit, TimeProvider time) => WorkloadRun.Retry(
+        act, e => e is NpgsqlException or IOException,
+        e => new NpgsqlException("no primary responded before the timeout", e), each, limit, time);
 
     private static Task<ValueList<WorkloadRow>> Rows(
         WorkloadPlan plan, PrimaryConnector connector, TimeProvider time) => WithRetry(

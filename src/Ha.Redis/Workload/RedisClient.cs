@@ -4,12 +4,13 @@ using Ha.Resources.Workload;
 
 namespace Ha.Redis.Workload;
 
-/// <summary>One Redis client of the failover test. It has its own connection and reconnects whenever that breaks. It
-/// issues WAIT after each write, as any client must that needs the write to survive a failover.</summary>
+/// <summary>One Redis client of the failover test. It issues WAIT after each write, as any client must that needs
+/// the write to survive a failover.</summary>
 /// <param name="histories">Maps replication IDs to timeline numbers.</param>
-/// <param name="began">The timestamp at which the test started.</param>
+/// <param name="now">Returns the time since the start of the test.</param>
 internal sealed class RedisClient(
-    WorkloadPlan plan, RedisConnector connector, RedisTimelines histories, TimeProvider time, long began) : IDisposable
+    WorkloadPlan plan, RedisConnector connector, RedisTimelines histories, TimeProvider time, Func<TimeSpan> now)
+    : IWorkloadClient<WorkloadAttempt, WorkloadRead>
 {
     // A hash field that is not a row. It is incremented on every attempt, so that WAIT has a write to wait for even if
     // the row already exists.
@@ -20,69 +21,50 @@ internal sealed class RedisClient(
     private static readonly TimeSpan s_margin = TimeSpan.FromMilliseconds(100);
 
     private RedisSession? _session;
+    private int _attempts;
 
-    /// <summary>Writes numbered rows until canceled, retrying each row until it is acknowledged.</summary>
-    public async Task<List<WorkloadAttempt>> Write(int writer, CancellationToken cancel)
+    /// <inheritdoc/>
+    public async Task<(WorkloadAttempt, AttemptOutcome)> Write(int writer, int number, CancellationToken cancel)
     {
-        var attempts = new List<WorkloadAttempt>();
-        var waitMs = ((int)plan.AttemptTimeout.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
-        for (var number = 1; !cancel.IsCancellationRequested;)
-        {
-            var beganAt = Now;
-            var (isSent, replies, error) = await Query(
-                cancel,
-                ["multi"],
-                ["hsetnx", connector.KeyOf(writer), TextOf(number), TextOf(attempts.Count)],
-                ["hincrby", connector.KeyOf(writer), Attempts, "1"],
-                ["info", "replication"],
-                ["exec"],
-                ["wait", "1", waitMs]);
-            var (outcome, timeline, isNew, why) = Classify(isSent, replies, error);
-            attempts.Add(new WorkloadAttempt(writer, number, beganAt, Now, outcome, timeline, isNew, why));
-            var isDone = outcome == AttemptOutcome.Acknowledged;
-            number += isDone ? 1 : 0;
-            await Pause(isDone ? plan.Pause : plan.ReconnectDelay, cancel);
-        }
-
-        return attempts;
+        var beganAt = now();
+        var (isSent, replies, error) = await Query(
+            cancel,
+            ["multi"],
+            ["hsetnx", connector.KeyOf(writer), TextOf(number), TextOf(_attempts++)],
+            ["hincrby", connector.KeyOf(writer), Attempts, "1"],
+            ["info", "replication"],
+            ["exec"],
+            ["wait", "1", TextOf((int)plan.AttemptTimeout.TotalMilliseconds)]);
+        var (outcome, timeline, isNew, why) = Classify(isSent, replies, error);
+        return (new WorkloadAttempt(writer, number, beganAt, now(), outcome, timeline, isNew, why), outcome);
     }
 
-    /// <summary>Repeatedly reads each writer's row count until canceled.</summary>
-    public async Task<List<WorkloadRead>> Read(CancellationToken cancel)
+    /// <inheritdoc/>
+    public async Task<WorkloadRead?> Read(CancellationToken cancel)
     {
-        var reads = new List<WorkloadRead>();
         string[][] commands =
         [
             ["multi"], ["info", "replication"], .. Enumerable.Range(1, plan.Writers).Select(writer => (string[])["hlen", connector.KeyOf(writer)]), ["exec"],
         ];
-        while (!cancel.IsCancellationRequested)
+        var beganAt = now();
+        var (_, replies, _) = await Query(cancel, commands);
+        if (replies is [.., RespReply.Items { Values: [RespReply.Text info, ..] } all])
         {
-            var beganAt = Now;
-            var (_, replies, _) = await Query(cancel, commands);
-            if (replies is [.., RespReply.Items { Values: [RespReply.Text info, ..] } all])
+            if (histories.TimelineOf(info.Value) is var timeline and > 0)
             {
-                if (histories.TimelineOf(info.Value) is var timeline and > 0)
-                {
-                    var highest = all.Values.OfType<RespReply.Number>().Select((length, index) =>
-                        new KeyValuePair<string, int>(TextOf(index + 1), Math.Max(0, (int)length.Value - 1)));
-                    reads.Add(new WorkloadRead(beganAt, Now, timeline, ValueMap<int>.Of(highest)));
-                }
-                else
-                {
-                    CloseSession();
-                }
+                var highest = all.Values.OfType<RespReply.Number>().Select((length, index) =>
+                    KeyValuePair.Create(TextOf(index + 1), Math.Max(0, (int)length.Value - 1)));
+                return new WorkloadRead(beganAt, now(), timeline, ValueMap<int>.Of(highest));
             }
 
-            await Pause(TimeSpan.FromMilliseconds(10), cancel);
+            CloseSession();
         }
 
-        return reads;
+        return null;
     }
 
     /// <inheritdoc/>
     public void Dispose() => CloseSession();
-
-    private TimeSpan Now => time.GetElapsedTime(began);
 
     private static string TextOf(int number) => number.ToString(CultureInfo.InvariantCulture);
 
@@ -135,13 +117,5 @@ internal sealed class RedisClient(
     {
         _session?.Dispose();
         _session = null;
-    }
-
-    private async Task Pause(TimeSpan pause, CancellationToken cancel)
-    {
-        if (pause > TimeSpan.Zero && !cancel.IsCancellationRequested)
-        {
-            await Task.Delay(pause, time, CancellationToken.None);
-        }
     }
 }

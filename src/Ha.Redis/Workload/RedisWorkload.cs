@@ -19,21 +19,11 @@ public static class RedisWorkload
     {
         var (connector, histories) = (new RedisConnector(plan, time), new RedisTimelines());
         await WithRetry(connector, plan, DeleteKeys, TimeSpan.Zero, time);
-        using var limit = new CancellationTokenSource(plan.Length, time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancel);
-        var began = time.GetTimestamp();
-        var clients = Enumerable.Range(0, plan.Writers + plan.Readers)
-            .Select(_ => new RedisClient(plan, connector, histories, time, began)).ToList();
-        var writing = clients.Take(plan.Writers).Select((client, index) => client.Write(index + 1, end.Token)).ToList();
-        var reading = clients.Skip(plan.Writers).Select(client => client.Read(end.Token)).ToList();
-        await during(end.Token);
-        var attempts = await Task.WhenAll(writing);
-        var reads = (await Task.WhenAll(reading)).SelectMany(each => each).ToValueList();
-        var length = time.GetElapsedTime(began);
-        clients.ForEach(client => client.Dispose());
+        var (attempts, reads, length) = await WorkloadRun.Clients(
+            plan, now => new RedisClient(plan, connector, histories, time, now), during, time, cancel);
         var rows = await WithRetry(connector, plan, Rows, plan.SettleTimeout, time);
         return new WorkloadHistory(
-            attempts.SelectMany(each => each).ToValueList(), reads,
+            attempts.SelectMany(each => each).ToValueList(), [.. reads],
             rows.Select(row => new WorkloadRow(
                 row.Writer, row.Number, attempts[row.Writer - 1].ElementAtOrDefault(row.Attempt)?.Timeline ?? 0))
                 .ToValueList(),
@@ -76,31 +66,24 @@ public static class RedisWorkload
     private static RespReply Checked(RespReply reply) =>
         reply is RespReply.Error refusal ? throw new IOException(SafeText.Of(refusal.Reason)) : reply;
 
-    // Retries until the limit, with a timeout on each attempt, because a server can fail or hang in the middle of a
-    // request.
     private static async Task<T> WithRetry<T>(
         RedisConnector connector, WorkloadPlan plan, Func<RedisSession, RedisConnector, WorkloadPlan, Task<T>> act,
-        TimeSpan limit,
-        TimeProvider time)
+        TimeSpan limit, TimeProvider time)
     {
-        var began = time.GetTimestamp();
-        while (true)
+        try
         {
-            try
-            {
-                using var deadline = new CancellationTokenSource(s_timeout, time);
-                using var session = await connector.Open(deadline.Token);
-                return await act(session, connector, plan);
-            }
-            catch (Exception e) when (RedisServer.IsExpected(e) || e is OperationCanceledException)
-            {
-                if (time.GetElapsedTime(began) >= limit)
+            return await WorkloadRun.Retry(
+                async deadline =>
                 {
-                    throw e is OperationCanceledException ? new IOException("no primary responded before the timeout", e) : new IOException(e.Message, e);
-                }
-
-                await Task.Delay(TimeSpan.FromMilliseconds(100), time, CancellationToken.None);
-            }
+                    using var session = await connector.Open(deadline);
+                    return await act(session, connector, plan);
+                },
+                RedisServer.IsExpected, e => new IOException("no primary responded before the timeout", e), s_timeout,
+                limit, time);
+        }
+        catch (Exception e) when (RedisServer.IsExpected(e))
+        {
+            throw new IOException(e.Message, e);
         }
     }
 }
