@@ -1,5 +1,5 @@
 """A lab from Python: its command, its folders, and what its kernels and its power switch say. Used by faults, durable and
-idle beside this file."""
+idle."""
 import http.client
 import json
 import os
@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 
-from listeners import listens
+from hosts.listeners import listens
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))

@@ -66,13 +66,21 @@ class CommittedTableTests(unittest.TestCase):
         self.assertEqual(set(), rows - used, "Correct or delete these rows of tests/affected.txt.")
 
     def test_a_lab_module_affects_the_areas_of_its_importers(self) -> None:
-        for file in (ROOT / "deploy/lab").iterdir():
-            path = f"deploy/lab/{file.name}"
+        lab = ROOT / "deploy/lab"
+        for file in lab.rglob("*"):
+            path = str(file.relative_to(ROOT))
             rule = self.table.rule_for(path)
             # The last row for the lab says nothing about where a script really runs.
-            if not file.is_file() or not rule or rule.pattern == "deploy/lab/*":
+            if not file.is_file() or file.suffix == ".pyc" or not rule or rule.pattern == "deploy/lab/*":
                 continue
-            for name in re.findall(r"^(?:from|import) (\w+)", file.read_text(encoding="utf8"), re.M):
-                if (ROOT / (module := f"deploy/lab/{name}.py")).exists():
-                    missing = rule.areas - self.table.of(module)
-                    self.assertFalse(missing, f"{path} imports {module}. Add these areas to it in tests/affected.txt.")
+            for source, names in re.findall(r"^from ([\w.]+) import (.*)", file.read_text(encoding="utf8"), re.M):
+                for name in (source, *(f"{source}.{one}" for one in names.split(", "))):
+                    if (ROOT / (module := f"deploy/lab/{name.replace('.', '/')}.py")).exists():
+                        missing = rule.areas - self.table.of(module)
+                        self.assertFalse(missing, f"{path} imports {module}. Add these areas in tests/affected.txt.")
+
+    def test_each_row_for_the_lab_matches_a_file(self) -> None:
+        files = (str(path.relative_to(ROOT)) for path in ROOT.glob("deploy/lab/**/*") if path.is_file())
+        used = {rule.pattern for path in files if (rule := self.table.rule_for(path))}
+        rows = set(re.findall(r"^deploy/lab/\S+", (TESTS / "affected.txt").read_text(encoding="utf8"), re.M))
+        self.assertEqual(set(), rows - used, "Correct or delete these rows of tests/affected.txt.")

@@ -10,13 +10,13 @@ from runner_tests.support import DirectoryTestCase
 
 sys.path.append(str(Path(__file__).parents[2] / "deploy/lab"))
 
-from benchlab import baseline, faults, machine, page, plan, summary
-from benchlab.results import Cell, Figures, Results, Settings, load
-from benchlab.trial import Trial, repeat
+from bench.suite import baseline, faults, machine, page, plan, summary
+from bench.suite.results import Cell, Figures, Results, Settings, load
+from bench.suite.trial import Trial, repeat
 from labs import LabError
-from randomlab import draw, exclusions
-from randomlab.faults import FAULTS
-from randomlab.layouts import LAYOUTS
+from scenarios.randomlab import draw, exclusions
+from scenarios.randomlab.faults import FAULTS
+from scenarios.randomlab.layouts import LAYOUTS
 
 SETTINGS = Settings("/new", "/old", 3, 6, 16, 500, 1, 5, "2 cores", {"ha": "1.0"})
 

@@ -9,13 +9,24 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).parents[2] / "deploy/lab"))
 
-from randomlab import draw, exclusions, steps
-from randomlab.bounds import WAITS
-from randomlab.checkers import judge
-from randomlab.faults import FAULTS
-from randomlab.history import PRIMARY, Death, Fencing, History, Injection, Request, Rows, Server, Sighting, Status
-from randomlab.layouts import LAYOUTS
-from randomlab.waivers import waiver
+from scenarios.randomlab import draw, exclusions, steps
+from scenarios.randomlab.bounds import WAITS
+from scenarios.randomlab.checkers import judge
+from scenarios.randomlab.faults import FAULTS
+from scenarios.randomlab.history import (
+    PRIMARY,
+    Death,
+    Fencing,
+    History,
+    Injection,
+    Request,
+    Rows,
+    Server,
+    Sighting,
+    Status,
+)
+from scenarios.randomlab.layouts import LAYOUTS
+from scenarios.randomlab.waivers import waiver
 
 RULES = exclusions.POINTLESS
 FIRST, RESTARTED, MOVED = Server("d1", 100), Server("d1", 200), Server("d2", 100)

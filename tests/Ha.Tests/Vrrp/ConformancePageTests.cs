@@ -39,7 +39,7 @@ public sealed partial class ConformancePageTests
     [Fact]
     public void The_lab_has_every_row_that_says_so()
     {
-        var script = File.ReadAllText(Path.Combine(SourceTree.Root, "deploy", "lab", "conform"));
+        var script = File.ReadAllText(Path.Combine(SourceTree.Root, "deploy", "lab", "scenarios", "conform"));
         var there = LabRow().Matches(script).SelectMany(match => match.Groups[1].Value.Split(' ')).Distinct();
         var said = RowLine().Matches(s_page)
             .Where(line => line.Groups[2].Value.Contains("What_only_real_frames_show", StringComparison.Ordinal))

@@ -1,0 +1,1 @@
+"""The measurements. Those without a suffix are commands of deploy/lab/lab."""

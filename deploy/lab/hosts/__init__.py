@@ -1,0 +1,1 @@
+"""The hosts, and what surrounds them: networks, fence devices, watchdogs, stores and observers."""

@@ -1,0 +1,1 @@
+"""The faults and procedures that are judged. Those without a suffix are commands of deploy/lab/lab."""

@@ -1,0 +1,252 @@
+"""The cluster managers: how each is set up at its default settings, and an administrator's commands."""
+
+import os
+from abc import ABC, abstractmethod
+from contextlib import suppress
+from dataclasses import dataclass
+from xml.etree import ElementTree
+
+from hosts import bmc
+from hosts.sitehosts import LIMIT_S, VIRTUAL_IP, Site, address_of
+from labs import LabError, wait
+
+from scenarios.randomlab.services import PASSWORD, Service
+
+
+@dataclass(frozen=True)
+class Commands:
+    """Shell commands, in which {host} is the host of the step. One that is undone later waits for its effect."""
+
+    daemon_pid: str
+    restart_daemon: str
+    move: str
+    unmove: str
+    drain: str
+    undrain: str
+    restart: str
+    # Fails while the restart goes on. Clears the warning about one that was interrupted.
+    end_restart: str
+    # Sets a description to {text}, which the next command then prints.
+    apply: str
+    show: str
+    cleanup: str
+    confirm_off: str
+    report: str
+
+
+class Manager(ABC):
+    # Whether it checks that a running service answers.
+    notices_hangs: bool
+    has_fencing = True
+    has_bmcs = False
+    # How long the fence agent takes to reset a host.
+    device_s = 0
+
+    @abstractmethod
+    def install(self, site: Site) -> None: ...
+
+    @abstractmethod
+    def start(self, site: Site, servers: list[str], service: Service) -> None:
+        """Creates the cluster and its configuration."""
+
+    @abstractmethod
+    def commands(self, service: Service) -> Commands: ...
+
+    @abstractmethod
+    def state(self, site: Site, host: str) -> str:
+        """Returns HEALTHY or another word, or an empty string if the daemon does not answer."""
+
+    @abstractmethod
+    def is_drained(self, site: Site, host: str) -> bool: ...
+
+    @abstractmethod
+    def is_idle(self, site: Site, host: str) -> bool:
+        """Returns whether the cluster has nothing left to do."""
+
+
+# These stay for ten minutes after a split, and after three power cuts. The checkers double and fenced judge the events.
+REPORTS_OF_THE_PAST = {"ran-twice", "host-restarting"}
+END_RESTART = """list=$(ha procedures list --json) && [[ $list != *'"running"'* ]] &&
+  { [[ $list != *'"failed"'* ]] || ha procedures cancel db-restart/db; }"""
+
+
+class Ha(Manager):
+    notices_hangs = True
+
+    def install(self, site: Site) -> None:
+        site.debian("install")
+
+    def start(self, site: Site, servers: list[str], service: Service) -> None:
+        site.form([host for host in site.hosts if host not in servers])
+        if service.secret:
+            site.on("d1", f"ha secret set {service.secret}", f"{PASSWORD}\n")
+        site.on("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} {self.fencing(site)}")
+        self.apply(site)
+
+    def fencing(self, site: Site) -> str:
+        """Prepares the fence devices, and returns their options of 'ha init'."""
+        return "--fence fence_lab"
+
+    def apply(self, site: Site) -> None:
+        site.on("d1", "ha apply --no-wait")
+
+    def commands(self, service: Service) -> Commands:
+        flags = "--yes --no-wait"
+        return Commands(
+            daemon_pid="systemctl show -p MainPID --value ha",
+            restart_daemon="systemctl restart ha",
+            move=f"ha move {'db-clone' if service.is_database else 'service'} {flags}",
+            unmove="true",
+            drain="ha node drain {host} --yes --wait=50s",
+            undrain=f"ha node undrain {{host}} {flags}",
+            restart=f"ha db restart db {flags}" if service.is_database else "ha restart service --yes",
+            end_restart=END_RESTART if service.is_database else "true",
+            apply='ha config show > next.conf && echo "resources.vip.meta.description = {text}" >> next.conf'
+            f" && ha apply next.conf {flags}",
+            show="ha config show",
+            cleanup=f"ha cleanup {flags}",
+            confirm_off="ha node confirm-off {host} --yes",
+            report="ha status; ha events | tail -n 60",
+        )
+
+    def state(self, site: Site, host: str) -> str:
+        status = site.get(host, "status")
+        problems = {one["code"] for one in status.get("conditions", []) if one["severity"] != "info"}
+        return "HEALTHY" if problems and problems <= REPORTS_OF_THE_PAST else str(status.get("state", ""))
+
+    def is_drained(self, site: Site, host: str) -> bool:
+        nodes = (node for one in site.hosts for node in site.get(one, "status").get("nodes", []))
+        return any((node["name"], node["state"]) == (host, "drained") for node in nodes)
+
+    def is_idle(self, site: Site, host: str) -> bool:
+        return site.get(host, "status").get("transition") == "settled"
+
+
+class IpmiHa(Ha):
+    """Each node has the fence device that 'ha init' writes by default: fence_ipmilan, here with a simulated BMC."""
+
+    has_bmcs = True
+    # The agent sleeps for power_wait, 2 s, after the off and after the on, and starts ipmitool five times.
+    device_s = 5
+
+    def fencing(self, site: Site) -> str:
+        return bmc.equip(site)
+
+
+class UnfencedHa(Ha):
+    """A pair with the option that 'ha init --fence none' offers, whose administrator accepts the risk."""
+
+    has_fencing = False
+
+    def fencing(self, site: Site) -> str:
+        return "--fence none"
+
+    def apply(self, site: Site) -> None:
+        site.on("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
+        site.on("d1", "ha apply --yes --wait=120s")
+        site.on("d1", "ha conditions ack fencing-disabled")
+
+
+# Pacemaker stays down on a host that is back in time to receive the notice of its own fencing. Real hosts boot more
+# slowly than the lab's.
+COROSYNC_SETUP = """set -e
+(umask 077; printf {key} > /etc/corosync/authkey)
+cat > /etc/corosync/corosync.conf
+mkdir /etc/systemd/system/corosync.service.d
+printf '[Service]\\nExecStartPre=/bin/sleep 10\\n' > /etc/systemd/system/corosync.service.d/boot.conf
+systemctl enable -q corosync pacemaker
+"""
+COROSYNC_CONF = """totem {{
+  version: 2
+  cluster_name: lab
+  crypto_cipher: aes256
+  crypto_hash: sha256
+}}
+quorum {{
+  provider: corosync_votequorum
+  two_node: {two_node:d}
+}}
+logging {{
+  to_syslog: yes
+}}
+nodelist {{
+{nodes}}}
+"""
+# The settings that 'ha init service' writes, and the monitor interval that is usual with Pacemaker.
+PACEMAKER_SETUP = """set -e
+crm_attribute -n priority-fencing-delay -v 15s
+for setting in resource-stickiness=100 migration-threshold=3 failure-timeout=10m priority=1; do
+  crm_attribute -t rsc_defaults -n "${setting%=*}" -v "${setting#*=}"
+done
+cibadmin --replace -o resources --xml-pipe
+"""
+PACEMAKER_RESOURCES = """<resources>
+<primitive id="power" class="stonith" type="fence_lab"><instance_attributes id="power-p">
+  <nvpair id="power-hosts" name="pcmk_host_list" value="{hosts}"/></instance_attributes></primitive>
+<group id="service">
+  <primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip-p">
+    <nvpair id="vip-ip" name="ip" value="{address}"/></instance_attributes>
+    <operations><op id="vip-m" name="monitor" interval="10s"/></operations></primitive>
+  <primitive id="app" class="systemd" type="nginx">
+    <operations><op id="app-m" name="monitor" interval="10s"/></operations></primitive>
+</group></resources>"""
+
+
+class Pacemaker(Manager):
+    """It runs only the web service."""
+
+    notices_hangs = False
+
+    def __init__(self, has_fencing: bool = True) -> None:
+        self.has_fencing = has_fencing
+
+    def install(self, site: Site) -> None:
+        nodes = "".join(
+            f"  node {{\n    name: {host}\n    nodeid: {host[1]}\n    ring0_addr: {address_of(host)}\n  }}\n"
+            for host in site.hosts
+        )
+        setup = COROSYNC_SETUP.format(key=os.urandom(128).hex())
+        for host in site.hosts:
+            site.on(host, setup, COROSYNC_CONF.format(nodes=nodes, two_node=len(site.hosts) == 2))
+
+    def start(self, site: Site, servers: list[str], service: Service) -> None:
+        for host in site.hosts:
+            site.on(host, "systemctl start --no-block pacemaker")
+        wait("Pacemaker's election", lambda: self.state(site, "d1") == "HEALTHY", every=2, limit=LIMIT_S)
+        site.on("d1", f"crm_attribute -n stonith-enabled -v {str(self.has_fencing).lower()}")
+        site.on("d1", PACEMAKER_SETUP, PACEMAKER_RESOURCES.format(hosts=" ".join(servers), address=VIRTUAL_IP))
+
+    def commands(self, service: Service) -> Commands:
+        return Commands(
+            daemon_pid="pidof pacemaker-controld",
+            restart_daemon="systemctl restart --no-block pacemaker",
+            move="crm_resource --move -r service && crm_resource --wait",
+            unmove="crm_resource --clear -r service",
+            drain="crm_standby -N {host} -v on && crm_resource --wait",
+            undrain="crm_standby -N {host} -v off",
+            restart="crm_resource --restart -r service",
+            end_restart="true",
+            apply="crm_resource -r vip --meta -p note -v {text}",
+            show="cibadmin --query -o resources",
+            cleanup="crm_resource --cleanup",
+            confirm_off="true",
+            report="crm_mon -1rf",
+        )
+
+    def state(self, site: Site, host: str) -> str:
+        with suppress(LabError, ElementTree.ParseError):
+            view = ElementTree.fromstring(site.on(host, "timeout 10 crm_mon -1r --output-as=xml"))
+            nodes = {(one.get("online"), one.get("pending"), one.get("standby")) for one in view.findall("nodes/node")}
+            resources = {(one.get("role"), one.get("failed"), one.get("pending")) for one in view.iter("resource")}
+            has_quorum = view.find("summary/current_dc[@with_quorum='true']") is not None
+            is_whole = nodes == {("true", "false", "false")} and resources <= {("Started", "false", None)}
+            return "HEALTHY" if has_quorum and is_whole else "DEGRADED"
+        return ""
+
+    def is_drained(self, site: Site, host: str) -> bool:
+        with suppress(LabError):
+            return site.on(host, f"timeout 10 crm_standby -N {host} -G -q").strip() == "on"
+        return False
+
+    def is_idle(self, site: Site, host: str) -> bool:
+        return "S_IDLE" in site.on(host, 'timeout 10 crmadmin -S "$(timeout 10 crmadmin -Dq 2>&1)" 2>&1; true')
