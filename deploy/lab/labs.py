@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 import time
+from contextlib import closing
 
 from hosts.listeners import listens
 
@@ -74,7 +75,9 @@ class NodeConnection(http.client.HTTPConnection):
 
 class Lab:
     """One lab, by its prefix."""
-    program, network = os.path.join(PROGRAM, "ha"), "10.77.0.1"
+    program, network, address = os.path.join(PROGRAM, "ha"), "10.77.0.1", ADDRESS
+    # The lab's command that enters a host, and how long a command may take.
+    enter, command_limit_s = "shell", 120
 
     def __init__(self, prefix, stack="ha"):
         if not re.fullmatch("[a-z]{1,4}", prefix):
@@ -86,11 +89,12 @@ class Lab:
         self.word = [os.path.join(HERE, "lab"), "--prefix", prefix]
         self.hosts = []
 
-    def run(self, *words, check=True, timeout=120):
+    def run(self, *words, check=True, timeout=0, given=None):
+        timeout = self.command_limit_s if timeout == 0 else timeout
         try:
             result = subprocess.run(
-                [*self.word, *words], capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL,
-                timeout=timeout)
+                [*self.word, *words], capture_output=True, text=True, check=False, timeout=timeout,
+                input=given, stdin=subprocess.DEVNULL if given is None else None)
         except subprocess.TimeoutExpired as error:
             raise LabError(f"lab {' '.join(words)}: no end after {timeout} s") from error
         if check and result.returncode != 0:
@@ -105,8 +109,8 @@ class Lab:
     def down(self):
         self.run("down")
 
-    def on(self, host, *words, check=True):
-        return self.run("shell", host[1:], *words, check=check).stdout
+    def on(self, host, *words, **how):
+        return self.run(self.enter, host[1:], *words, **how).stdout
 
     def put(self, host, path, text, mode="644"):
         """A file on a host; its path there, which is one of the lab's own folder."""
@@ -124,6 +128,9 @@ class Lab:
     def living(self):
         return [host for host in self.hosts if self.init(host)]
 
+    def others(self, host):
+        return [one for one in self.hosts if one != host]
+
     def status(self, host, timeout=3):
         """What `ha status --json` prints on a host; nothing when its program does not answer."""
         answer = self.get(host, "status", timeout)
@@ -132,9 +139,9 @@ class Lab:
     def get(self, host, path, timeout=3, post=None):
         """What the program on a host answers at its interface; nothing when it does not."""
         try:
-            connection = NodeConnection(self.init(host), timeout)
-            connection.request("POST" if post else "GET", f"/v1/{path}", post and json.dumps(post))
-            return json.load(connection.getresponse())
+            with closing(NodeConnection(self.init(host), timeout)) as connection:
+                connection.request("POST" if post else "GET", f"/v1/{path}", post and json.dumps(post))
+                return json.load(connection.getresponse())
         except (OSError, http.client.HTTPException, ValueError):
             return None
 
@@ -174,7 +181,7 @@ class Lab:
 
     def has(self, host, what):
         pid = self.init(host)
-        return pid and (f"|-- {ADDRESS}\n" in read(f"/proc/{pid}/net/fib_trie") if what == "address"
+        return pid and (f"|-- {self.address}\n" in read(f"/proc/{pid}/net/fib_trie") if what == "address"
                         else listens(pid, 80))
 
     def watch(self, name, seconds=LIMIT * 3):

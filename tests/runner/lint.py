@@ -12,9 +12,11 @@ from runner.stage import Stage, StageError
 SKIPPED_DIRECTORIES = {".git", "artifacts", "bin", "obj", "node_modules", "TestResults"}
 SUFFIXES = {".py": "python", ".sh": "shell", ".bash": "shell", ".js": "js", ".mjs": "js", ".cjs": "js"}
 SHEBANGS = {rb"#!.*\bpython": "python", rb"#!.*\b(ba|da)?sh\b": "shell"}
+# A linted file may call an exempt one. mypy checks the names and the number of arguments, and not the exempt file.
+OF_EXEMPT_FILES = ("--follow-imports=silent", "--allow-untyped-calls")
 COMMANDS = (
     ("python", "ruff", "check", "--no-cache", "--config", "tests/lint/ruff.toml"),
-    ("python", "mypy", "--strict", "--scripts-are-modules", "--cache-dir", str(ARTIFACTS / "mypy")),
+    ("python", "mypy", "--strict", "--scripts-are-modules", *OF_EXEMPT_FILES, "--cache-dir", str(ARTIFACTS / "mypy")),
     ("shell", "shellcheck"),
     ("js", "biome", "lint", "--error-on-warnings", "--config-path", "tests/lint/biome.json"),
 )

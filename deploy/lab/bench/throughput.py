@@ -15,8 +15,8 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from drivers.webload import wrk_counts
-from hosts.pghosts import HERE, run
-from labs import LabError, read, wait
+from hosts.system import run
+from labs import PROGRAM, LabError, read, wait
 
 BASELINES = {"nat": "plain", "full-nat": "plain", "direct": "one-way"}
 CASES = ("nat", "plain", "full-nat", "direct", "one-way")
@@ -30,6 +30,10 @@ BALANCER = """balancers.p{port} {{
   servers {{ a.address = {servers[0]}, b.address = {servers[1]} }}
 }}
 """
+
+
+def shell(space: str, script: str) -> str:
+    return run("ip", "netns", "exec", space, "bash", "-ec", script)
 
 
 class Case:
@@ -54,31 +58,28 @@ class Case:
         for space in (self.client, self.director, self.server):
             run("ip", "netns", "add", space)
             self.cleanup.callback(run, "ip", "netns", "del", space)
-            self.on(space, "ip link set lo up; sysctl -q net.ipv4.conf.{all,default}.rp_filter=0")
+            shell(space, "ip link set lo up; sysctl -q net.ipv4.conf.{all,default}.rp_filter=0")
         self.link(self.client, "10.89.1.2", self.director, "10.89.1.1", "front")
         self.link(self.server, SERVERS[0], self.director, "10.89.2.1", "back")
-        self.on(self.client, "ip route add default via 10.89.1.1")
-        self.on(self.director, f"sysctl -q net.ipv4.ip_forward=1; ip addr add {ADDRESS}/24 dev front")
-        self.on(self.server, f"ip addr add {SERVERS[1]}/24 dev back; ip route add default via 10.89.2.1")
+        shell(self.client, "ip route add default via 10.89.1.1")
+        shell(self.director, f"sysctl -q net.ipv4.ip_forward=1; ip addr add {ADDRESS}/24 dev front")
+        shell(self.server, f"ip addr add {SERVERS[1]}/24 dev back; ip route add default via 10.89.2.1")
         if self.name in ("direct", "one-way"):
             self.link(self.server, "10.89.3.1", self.client, "10.89.3.2", "bypass")
-            self.on(self.server, f"ip route add 10.89.1.2 via 10.89.3.2; ip addr add {ADDRESS}/32 dev lo")
+            shell(self.server, f"ip route add 10.89.1.2 via 10.89.3.2; ip addr add {ADDRESS}/32 dev lo")
 
     def link(self, first: str, first_address: str, second: str, second_address: str, device: str) -> None:
-        self.on(first, f"ip link add {device} type veth peer name {device} netns {second}")
+        shell(first, f"ip link add {device} type veth peer name {device} netns {second}")
         for space, address in ((first, first_address), (second, second_address)):
-            self.on(space, f"ip addr add {address}/24 dev {device}; ip link set {device} up")
+            shell(space, f"ip addr add {address}/24 dev {device}; ip link set {device} up")
 
     def balance(self) -> None:
-        program = Path(os.environ.get("HA_PROGRAM", HERE.parent.parent / "artifacts/ha"), "ha")
+        program = Path(PROGRAM, "ha")
         file, control = self.folder / "vrrp.conf", self.folder / "vrrp.sock"
         values = {"address": ADDRESS, "forward": self.name, "servers": SERVERS}
         file.write_text("".join(BALANCER.format(port=port, **values) for port in PORTS))
         self.start(self.director, program, "vrrp", "run", file, "--control", control)
-        wait("the rules", lambda: self.on(self.director, "nft list ruleset").count("vmap") == len(PORTS))
-
-    def on(self, space: str, script: str) -> str:
-        return run("ip", "netns", "exec", space, "bash", "-ec", script)
+        wait("the rules", lambda: shell(self.director, "nft list ruleset").count("vmap") == len(PORTS))
 
     def start(self, space: str, *words: str | Path) -> int:
         with (self.folder / "log").open("a") as log:
@@ -88,7 +89,7 @@ class Case:
         return process.pid
 
     def listens(self, port: int) -> bool:
-        return bool(self.on(self.server, f"ss -Hltn sport = {port}"))
+        return bool(shell(self.server, f"ss -Hltn sport = {port}"))
 
     def cpu_s(self) -> float:
         """The CPU time of the servers and of all finished clients, with the kernel's work on their packets."""

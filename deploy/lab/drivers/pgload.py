@@ -3,7 +3,6 @@ postgres and takeover."""
 import json
 import os
 import subprocess
-import time
 
 from labs import PROGRAM, LabError, wait
 

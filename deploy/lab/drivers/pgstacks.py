@@ -7,9 +7,11 @@ import signal
 import subprocess
 import tempfile
 import time
+from typing import ClassVar
 
+from drivers.pacemaker import Pacemaker, attributes, operation, primitive
 from labs import ADDRESS, PROGRAM, ROOT, TOKEN, LabError, read, wait
-from stacks import Ha, Pacemaker
+from stacks import Ha
 
 BIN = "/usr/lib/postgresql/15/bin"
 HOME = "/var/lib/postgresql"
@@ -151,6 +153,12 @@ class Stack:
     def write_alone(self, host):
         """Rows on a primary that is cut off."""
         self.servers.ask(host, "set synchronous_commit = local; insert into extra select generate_series(1, 100)")
+
+    def make(self):
+        raise NotImplementedError
+
+    def switch(self, host, standby):
+        raise NotImplementedError
 
     def rejoin(self, host):
         """Makes a standby of a host that was primary, where its manager leaves that to a person (`by_person`)."""
@@ -397,76 +405,73 @@ class OursWithPgsql(Ours):
         self.ha.ha(other, "node", "undrain", host)
 
 
-class PacemakerWithPaf(Paf, Stack):
-    """Pacemaker with PAF, as its users run it."""
-    kind, settle = "pacemaker", 180
+class UnderPacemaker(Stack):
+    """A database as a promotable clone, and the address beside its primary."""
+    kind, settle, by_person, once = "pacemaker", 180, True, True
+    agent, monitor_timeout = "", "30s"
+    monitors: ClassVar = {"Master": "1s", "Slave": "2s"}
+    timeouts = dict.fromkeys(("start", "stop", "promote", "demote", "notify"), 120)
 
-    def make(self):
-        self.pacemaker = Pacemaker(self.lab)
-        self.data()
-        params = pairs("db", self.parameters)
-        ops = "".join(f'<op id="db-{name}" name="{name}" interval="0s" timeout="{seconds}s"/>' for name, seconds in self.timeouts.items())
-        ops += "".join(f'<op id="db-m-{role}" name="monitor" interval="{interval}" timeout="20s" role="{role}"/>'
-                       for role, interval in self.monitors.items())
-        address = pairs("vip", {"ip": ADDRESS, "cidr_netmask": 24, "nic": "eth0"})
-        meta = pairs("dbm", {"notify": "true", "promotable": "true", "master-max": "1", "interleave": "true"})
-        self.pacemaker.configure(f'''<clone id="db-clone"><meta_attributes id="dbm">{meta}</meta_attributes>
-<primitive id="db" class="ocf" provider="heartbeat" type="pgsqlms"><instance_attributes id="db-p">{params}</instance_attributes>
-<operations>{ops}</operations></primitive></clone>
-<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip-p">{address}</instance_attributes>
-<operations><op id="vip-m" name="monitor" interval="10s"/></operations></primitive>''')
+    def __init__(self, lab):
+        super().__init__(lab)
+        self.pacemaker = Pacemaker(lab)
+
+    def begin(self, parameters):
+        """Pacemaker takes over."""
+        ops = [operation(name, timeout=f"{seconds}s") for name, seconds in self.timeouts.items()]
+        ops += [operation("monitor", interval, timeout=self.monitor_timeout, role=role) for role, interval in self.monitors.items()]
+        meta = attributes("meta_attributes", "db-clone", {"notify": "true", "promotable": "true", "master-max": "1", "interleave": "true"})
+        server = primitive("db", f"ocf:heartbeat:{self.agent}", *ops, params=parameters)
+        self.pacemaker.configure(f'<clone id="db-clone">{meta}{server}</clone>{self.pacemaker.address()}')
         self.pacemaker.replace("constraints", '''<rsc_colocation id="c" rsc="vip" with-rsc="db-clone" with-rsc-role="Master" score="INFINITY"/>
 <rsc_order id="o1" first="db-clone" first-action="promote" then="vip" then-action="start" symmetrical="false"/>
 <rsc_order id="o2" first="db-clone" first-action="demote" then="vip" then-action="stop" symmetrical="false"/>''')
-        for key, value in {"resource-stickiness": 10, "migration-threshold": 5}.items():
-            self.lab.on("n1", "crm_attribute", "-t", "rsc_defaults", "-n", key, "-v", str(value))
+
+    def switch(self, host, standby):
+        self.pacemaker.move(host, standby, "db-clone", "--promoted")
+
+    def show(self):
+        return self.pacemaker.show(self.lab.living()[0])
+
+
+class PacemakerWithPaf(Paf, UnderPacemaker):
+    """Pacemaker with PAF, as its users run it."""
+    agent, monitor_timeout, once = "pgsqlms", "20s", False
+
+    def make(self):
+        self.data()
+        self.begin(self.parameters)
+        self.pacemaker.set("rsc_defaults", {"resource-stickiness": 10, "migration-threshold": 5})
         self.wait_for_person()
 
     def primary(self):
         found = super().primary()
         view = self.pacemaker.view(self.lab.living()[0]) if found else None
-        if view is None or any(node.get("online") != "true" or node.get("pending") == "true" or node.get("standby") == "true"
-                               for node in view.findall("nodes/node")):
-            return None
-        return found if self.is_idle("") else None
+        return found if view is not None and self.pacemaker.has_all_nodes(view) and self.is_idle("") else None
 
     def is_idle(self, but):
-        host = next(one for one in self.lab.living() if one != but)
-        view = self.pacemaker.view(host)
-        dc = view.find("summary/current_dc") if view is not None else None
-        return dc is not None and dc.get("name") and "S_IDLE" in self.lab.on(
-            host, "crmadmin", "-S", dc.get("name"), "-t", "3000", check=False)
-
-    def switch(self, host, standby):
-        self.lab.on(host, "crm_resource", "--move", "-r", "db-clone", "--promoted", "-N", standby)
+        return self.pacemaker.is_idle(next(one for one in self.lab.living() if one != but))
 
     def rejoin(self, host):
         if self.is_off(host):
             self.boot(host)
         other = next(one for one in self.lab.living() if one != host)
-        self.lab.on(other, "crm_resource", "--clear", "-r", "db-clone", check=False)
+        self.pacemaker.unmove(other, "db-clone", check=False)
         wait(f"{host} in the cluster", lambda: (lambda view: view is not None and len(
             view.findall("nodes/node[@online='true'][@pending='false']")) == 3)(self.pacemaker.view(other)), limit=90)
         if self.lab.init(host) and self.is_well(host):
             return
-        self.lab.on(other, "crm_attribute", "-N", host, "-n", "standby", "-v", "on", "-l", "forever")
+        self.pacemaker.drain(other, host)
         wait(f"the end of the server on {host}", lambda: not self.servers.postmaster(host), limit=90)
         self.fresh(host)
-        self.lab.on(other, "crm_resource", "--cleanup", "-r", "db", check=False)
-        self.lab.on(other, "crm_attribute", "-N", host, "-n", "standby", "-D", "-l", "forever")
-
-    def show(self):
-        return self.pacemaker.show(self.lab.living()[0])
+        self.pacemaker.cleanup(other, "db", check=False)
+        self.pacemaker.undrain(other, host)
 
 
 class PacemakerWithDefaults(PacemakerWithPaf):
     """The same with corosync's own times, and the intervals that PAF's documentation shows."""
     token = 3650
     monitors = {"Master": "15s", "Slave": "16s"}
-
-
-def pairs(owner, values):
-    return "".join(f'<nvpair id="{owner}-{key}" name="{key}" value="{value}"/>' for key, value in values.items())
 
 
 class Patroni(Stack):

@@ -5,7 +5,9 @@ from abc import ABC, abstractmethod
 from pathlib import Path
 
 from labs import Lab, LabError, read, wait
-from scenarios.generated import NODES, Cluster, Primitive, Step, Unit
+from scenarios.generated import NODES, Cluster, Step, Unit
+
+from drivers.pacemaker import Pacemaker, attributes, operation, primitive
 
 TOKEN_MS = 10000
 # A crash is detected by a monitor, so its interval determines the length of a run. Each role needs its own.
@@ -162,26 +164,11 @@ class RecordedHa(Recorded):
         return all((self.lab.status(node) or {}).get("transition") == "settled" for node in NODES)
 
 
-def pairs(tag: str, owner: str, values: dict[str, str]) -> str:
-    inner = "".join(
-        f'<nvpair id="{owner}-{tag}-{name}" name="{name}" value="{value}"/>' for name, value in values.items()
-    )
-    return f'<{tag} id="{owner}-{tag}">{inner}</{tag}>'
-
-
-def primitive_xml(member: Primitive, unit: Unit, meta: str) -> str:
-    operations = "".join(
-        f'<op id="{member.name}-{interval}" name="monitor" interval="{interval}ms"'
-        + (f' role="{role}"/>' if role else "/>")
-        for role, interval in monitors(unit).items()
-    )
-    return (
-        f'<primitive id="{member.name}" class="ocf" provider="lab" type="recorder">{meta}'
-        f"{pairs('instance_attributes', member.name, member.params)}<operations>{operations}</operations></primitive>"
-    )
-
-
 class RecordedPacemaker(Recorded):
+    def __init__(self, prefix: str, stack: str) -> None:
+        super().__init__(prefix, stack)
+        self.pacemaker = Pacemaker(self.lab)
+
     def run(self, step: Step) -> list[str]:
         """Pacemaker orders the results of different nodes by their time in whole seconds. If a resource migrates back
         within the second in which a migration failed, Pacemaker considers it active on both nodes and restarts it."""
@@ -195,9 +182,13 @@ class RecordedPacemaker(Recorded):
     def apply(self, cluster: Cluster) -> None:
         resources, constraints = "", ""
         for unit in cluster.units:
-            meta = pairs("meta_attributes", unit.name, unit.meta)
             tag = {"group": "group", "clone": "clone", "promotable": "clone"}.get(unit.kind)
-            members = "".join(primitive_xml(member, unit, "" if tag else meta) for member in unit.members)
+            checks = [operation("monitor", f"{interval}ms", role=role) for role, interval in monitors(unit).items()]
+            members = "".join(
+                primitive(member.name, "ocf:lab:recorder", *checks, params=member.params, meta={} if tag else unit.meta)
+                for member in unit.members
+            )
+            meta = attributes("meta_attributes", unit.name, unit.meta)
             resources += f'<{tag} id="{unit.name}">{meta}{members}</{tag}>' if tag else members
             constraints += "".join(
                 f'<rsc_location id="{unit.name}-{node}" rsc="{unit.name}" node="{node}" score="{score}"/>'
@@ -212,37 +203,24 @@ class RecordedPacemaker(Recorded):
                 f'<rsc_colocation id="{then}-with-{first}" rsc="{then}" with-rsc="{first}" score="INFINITY"{role}/>'
             )
         # A promotion can need a second transition. A real agent would trigger it by setting its promotion score.
-        options = pairs(
-            "cluster_property_set",
-            "options",
-            {"stonith-enabled": "false", "load-threshold": "0%", "cluster-recheck-interval": "3s"},
-        )
+        options = {"stonith-enabled": "false", "load-threshold": "0%", "cluster-recheck-interval": "3s"}
         nodes = self.lab.on("n1", "cibadmin", "--query", "-o", "nodes")
-        self.tool(
-            "cibadmin",
-            "--replace",
-            "-o",
+        self.pacemaker.replace(
             "configuration",
-            "--xml-text",
-            f"<configuration><crm_config>{options}</crm_config>{nodes}<resources>{resources}</resources>"
-            f"<constraints>{constraints}</constraints></configuration>",
+            f"<crm_config>{attributes('cluster_property_set', 'options', options)}</crm_config>{nodes}"
+            f"<resources>{resources}</resources><constraints>{constraints}</constraints>",
         )
 
     def standby(self, node: str, is_on: bool) -> None:
-        self.tool("crm_attribute", "-N", node, "-n", "standby", "-l", "forever", *(["-v", "on"] if is_on else ["-D"]))
+        (self.pacemaker.drain if is_on else self.pacemaker.undrain)("n1", node)
 
     def cleanup(self, resource: str) -> None:
         # Like `ha cleanup RESOURCE`, this probes the resource again even if it has not failed.
         self.tool("crm_resource", "--refresh", "--force", "-r", resource)
 
     def is_formed(self) -> bool:
-        return (
-            self.lab.on("n1", "crm_mon", "-1", "--output-as=xml", check=False).count('online="true"') == len(NODES)
-            and self.is_idle()
-        )
+        return self.pacemaker.is_formed() and self.is_idle()
 
     def is_idle(self) -> bool:
         """The controller may not have received the change yet, so the scheduler must have nothing to do either."""
-        script = 'crmadmin -S "$(crmadmin -Dq)" 2>&1 | grep -q S_IDLE'
-        script += ' && crm_simulate -LQ -G /run/graph && ! grep -q "<synapse" /run/graph'
-        return bool(self.lab.run("shell", "1", "sh", "-c", script, check=False).returncode == 0)
+        return self.pacemaker.is_idle("n1", 'crm_simulate -LQ -G /run/graph && ! grep -q "<synapse" /run/graph')

@@ -6,10 +6,9 @@ import re
 from labs import ADDRESS, wait
 from drivers.mystacks import DATA as MYSQL
 from drivers.mystacks import MariadbServers
-from drivers.pgstacks import Stack, pairs
+from drivers.pgstacks import Stack, UnderPacemaker
 from drivers.restacks import DATA as REDIS
 from drivers.restacks import PASSWORD, RedisServers
-from stacks import Pacemaker
 
 # Moves the address with the primary: what people give Sentinel as client-reconfig-script.
 RECONFIGURE = f"""#!/bin/sh
@@ -22,38 +21,6 @@ else
 fi
 exit 0
 """
-
-
-class UnderPacemaker(Stack):
-    """A database as a promotable clone, and the address beside its primary."""
-    kind, settle, by_person, once = "pacemaker", 180, True, True
-    agent, monitors = "", {"Master": "1s", "Slave": "2s"}
-
-    def __init__(self, lab):
-        super().__init__(lab)
-        self.pacemaker = Pacemaker(lab)
-
-    def begin(self, parameters):
-        """Pacemaker takes over."""
-        ops = "".join(f'<op id="db-{name}" name="{name}" interval="0s" timeout="120s"/>' for name in ("start", "stop", "promote", "demote", "notify"))
-        ops += "".join(f'<op id="db-m-{role}" name="monitor" interval="{interval}" timeout="30s" role="{role}"/>'
-                       for role, interval in self.monitors.items())
-        meta = pairs("dbm", {"notify": "true", "promotable": "true", "master-max": "1", "interleave": "true"})
-        self.pacemaker.configure(f'''<clone id="db-clone"><meta_attributes id="dbm">{meta}</meta_attributes>
-<primitive id="db" class="ocf" provider="heartbeat" type="{self.agent}"><instance_attributes id="db-p">{pairs("db", parameters)}</instance_attributes>
-<operations>{ops}</operations></primitive></clone>
-<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip-p">
-{pairs("vip", {"ip": ADDRESS, "cidr_netmask": 24, "nic": "eth0"})}</instance_attributes>
-<operations><op id="vip-m" name="monitor" interval="10s"/></operations></primitive>''')
-        self.pacemaker.replace("constraints", '''<rsc_colocation id="c" rsc="vip" with-rsc="db-clone" with-rsc-role="Master" score="INFINITY"/>
-<rsc_order id="o1" first="db-clone" first-action="promote" then="vip" then-action="start" symmetrical="false"/>
-<rsc_order id="o2" first="db-clone" first-action="demote" then="vip" then-action="stop" symmetrical="false"/>''')
-
-    def switch(self, host, standby):
-        self.lab.on(host, "crm_resource", "--move", "-r", "db-clone", "--promoted", "-N", standby)
-
-    def show(self):
-        return self.pacemaker.show(self.lab.living()[0])
 
 
 class SafeServers(MariadbServers):

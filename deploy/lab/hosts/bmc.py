@@ -6,8 +6,9 @@ from pathlib import Path
 
 from labs import LabError, wait
 
-from hosts.pghosts import STORE, run
+from hosts.debianhosts import STORE
 from hosts.sitehosts import Site
+from hosts.system import run
 
 PASSWORD = "secret"
 AUTHENTICATION = "none md2 md5 straight"
@@ -45,8 +46,8 @@ def address_of(host: str) -> str:
 def equip(site: Site) -> str:
     """Starts the BMCs of a cluster, stores their password in it, and returns their options of 'ha init'."""
     for host in site.hosts:
-        _start(host, STORE / site.name, site.outside, site.switch.agent, site.cleanup)
-    site.on("d1", "ha secret set fence", f"{PASSWORD}\n")
+        _start(host, STORE / site.prefix, site.client, site.switch.agent, site.cleanup)
+    site.shell("d1", "ha secret set fence", f"{PASSWORD}\n")
     # The agent keeps its defaults, but ipmi_sim lacks ipmitool's default cipher.
     parameters = ["username=admin", "cipher=3", *(f"{host}:ip={address_of(host)}" for host in site.hosts)]
     return " ".join(f"--fence-param {parameter}" for parameter in parameters)

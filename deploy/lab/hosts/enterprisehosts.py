@@ -1,21 +1,17 @@
 """Three Debian 13 hosts as an enterprise sets them up: only IPv6, firewalld with its default zone, accounts from an
 LDAP server through sssd, and an OpenSSL that has only its FIPS provider."""
 
-import json
 import os
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
-from typing import Any
 
 from labs import LabError, wait
-from switch import Switch
+
+from hosts.debianhosts import LIMIT_S, DebianHosts
 
 PACKAGES = "firewalld,nftables,sssd-ldap,libnss-sss,slapd,ldap-utils,openssl-provider-fips,postgresql,curl"
 HOSTS = ("d1", "d2", "d3")
 DIRECTORY_HOST = "d3"
 NETWORK, CLIENT, GATEWAY = "fd88::", "fd88::1", "fe80::1"
-LIMIT_S = 180
 
 # The hosts boot with an IPv4 address, which this unit replaces.
 ONLY_IPV6 = f"""set -e
@@ -116,13 +112,6 @@ GROUPS: dict[str, dict[str, tuple[int, list[str]]]] = {
 }
 
 
-def run(*words: str, given: str = "") -> str:
-    result = subprocess.run(words, input=given, capture_output=True, text=True, check=False)
-    if result.returncode != 0:
-        raise LabError(f"{' '.join(words)}: {result.stdout}{result.stderr}")
-    return result.stdout
-
-
 def directory_entries() -> str:
     entries = ["dn: o=lab\nobjectClass: organization\no: lab\n"]
     for domain, users in USERS.items():
@@ -141,45 +130,40 @@ def directory_entries() -> str:
     return "\n".join(entries)
 
 
-class EnterpriseHosts:
+class EnterpriseHosts(DebianHosts):
     """The hosts d1 to d3 of deploy/lab/debian, with the package but no cluster. The client is also their gateway."""
 
+    client_addresses = tuple(f"{address}/64 dev hub nodad" for address in (CLIENT, GATEWAY))
+
     def __init__(self, name: str) -> None:
-        self.name = name
-        self.debian = (str(Path(__file__).resolve().parents[1] / "debian"), "--name", name)
-        self.client = ("ip", "netns", "exec", f"{name}-debian")
-        self.switch: Switch | None = None
+        super().__init__(name, len(HOSTS))
         os.environ.pop("HA_DEBIAN_ROOT", None)
         os.environ.update(HA_DEBIAN_RELEASE="trixie", HA_DEBIAN_WITH=PACKAGES)
 
-    def on(self, host: str, script: str, given: str = "") -> str:
+    def shell(self, host: str, script: str, given: str = "") -> str:
         """Returns both output streams, and raises LabError unless the script succeeds."""
-        return run(*self.debian, "on", host[1], "bash", "-c", f"exec 2>&1\n{script}", given=given)
+        return super().shell(host, f"exec 2>&1\n{script}", given)
 
-    def boot(self) -> None:
-        self.down()
-        run(*self.debian, "bare", str(len(HOSTS)), "--no-services")
-        for address in (CLIENT, GATEWAY):
-            run(*self.client, "ip", "addr", "add", f"{address}/64", "dev", "hub", "nodad")
-        self.switch = Switch(self.name, CLIENT, 9000)
+    def install(self) -> None:
+        self.boot("--no-services")
+        self.start_switch(CLIENT)
         self.on_all(f"{ONLY_IPV6}{ONLY_FIPS}rm -rf /etc/corosync; systemctl enable -q --now firewalld")
-        self.on(DIRECTORY_HOST, SLAPD, directory_entries())
+        self.shell(DIRECTORY_HOST, SLAPD, directory_entries())
         self.on_all(SSSD)
-        self.on_all("cat > /usr/sbin/fence_lab; chmod 755 /usr/sbin/fence_lab", self.switch.agent)
         for host in HOSTS:
             self.wait_for(host, "getent group haclient", "6200")
         # The package then creates no group haclient. Only d1 has a local one, with members from the directory.
         members = ",".join(f"{name}@example.org" for name in USERS["example.org"])
-        self.on("d1", f"echo haclient:x:6200:{members} >> /etc/group")
-        run(*self.debian, "install")
+        self.shell("d1", f"echo haclient:x:6200:{members} >> /etc/group")
+        self.debian("install")
 
     def on_all(self, script: str, given: str = "") -> None:
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda host: self.on(host, script, given), HOSTS))
+            list(pool.map(lambda host: self.shell(host, script, given), HOSTS))
 
     def expect(self, host: str, script: str, *texts: str) -> str:
         """Runs a script that may fail, and demands each text in its output."""
-        said = self.on(host, f"({script}); true")
+        said = self.shell(host, f"({script}); true")
         if missing := [text for text in texts if text not in said]:
             raise LabError(f"on {host}, '{script}' does not print {missing}:\n{said}")
         return said
@@ -187,27 +171,10 @@ class EnterpriseHosts:
     def wait_for(self, host: str, script: str, text: str, limit: float = LIMIT_S) -> None:
         wait(f"'{text}' from '{script}' on {host}", lambda: text in self.expect(host, script), every=0.5, limit=limit)
 
-    def status(self, host: str) -> dict[str, Any]:
-        """Empty if the daemon does not answer."""
-        try:
-            return dict(json.loads(self.on(host, "curl -sfm 5 --unix-socket /run/ha/api.sock http://ha/v1/status")))
-        except LabError:
-            return {}
-
     def wait_healthy(self) -> None:
-        def is_healthy() -> bool:
-            statuses = [self.status(host) for host in HOSTS]
-            return all(one.get("state") == "HEALTHY" and one["transition"] == "settled" for one in statuses)
-
-        wait("a HEALTHY cluster", is_healthy, every=1, limit=LIMIT_S)
+        wait("a HEALTHY cluster", self.is_healthy, every=1, limit=LIMIT_S)
 
     def report(self) -> str:
-        script = "systemctl kill -s CONT sssd; ha status; ha events | tail -30; journalctl -u ha -n 40; true"
-        running = [line.split()[0] for line in run(*self.debian, "status").splitlines()]
-        return "".join(f"--- {host}\n{self.on(host, script)}" for host in running)
-
-    def down(self) -> None:
-        if self.switch:
-            self.switch.end()
-            self.switch = None
-        run(*self.debian, "down")
+        for host in self.living():
+            self.on(host, "systemctl", "kill", "-s", "CONT", "sssd", check=False)
+        return super().report()

@@ -1,9 +1,8 @@
 """PostgreSQL under ha on three Debian hosts, with clients that write and an observer outside the cluster. Used by
-tiebreak, bucket, patchday, convert and restarts."""
+tiebreak, bucket, patchday, portable, balance and restarts."""
 
 import json
 import os
-import re
 import subprocess
 import threading
 from pathlib import Path
@@ -11,14 +10,13 @@ from typing import Any
 
 from labs import LabError, read, wait
 
-HERE = Path(__file__).resolve().parents[1]
-STORE = Path(os.environ.get("HA_LAB_ROOT", "/tmp"), "ha-debian")
+from hosts.debianhosts import LIMIT_S, STORE, VIRTUAL_IP, DebianHosts
+from hosts.system import run
+
 HOSTS = ("d1", "d2", "d3")
-CLIENT, ADDRESS = "10.88.0.1", "10.88.0.100"
 DATA = "/var/lib/postgresql/15/main"
 # The value of the field "state" in pg_control on a primary, and the field's offset.
 IN_PRODUCTION, STATE_OFFSET = 6, 16
-LIMIT_S = 180
 LOAD_STARTS = 5
 
 CREATE_ROLES = """set -e
@@ -37,84 +35,38 @@ printf 'host %s all 10.88.0.0/24 scram-sha-256\\n' all replication >> /etc/postg
 """
 
 
-def run(*words: str | Path, given: str = "") -> str:
-    result = subprocess.run(words, input=given, capture_output=True, text=True, check=False)
-    if result.returncode != 0:
-        raise LabError(f"{' '.join(map(str, words))}: {result.stdout}{result.stderr}")
-    return result.stdout
-
-
-class Hosts:
+class Hosts(DebianHosts):
     """The hosts d1 to d3 of deploy/lab/debian. The database runs on `servers`, and any other member is a witness."""
 
-    def __init__(self, name: str, servers: tuple[str, ...], members: tuple[str, ...] = HOSTS) -> None:
-        self.name, self.servers, self.members = name, servers, members
-        self.debian = (str(HERE / "debian"), "--name", name)
-        self.client = ("ip", "netns", "exec", f"{name}-debian")
-        self.program = STORE / name / "client/usr/lib/ha/ha"
+    def __init__(self, name: str, servers: tuple[str, ...], size: int = len(HOSTS)) -> None:
+        super().__init__(name, size)
+        self.servers, self.client_program = servers, STORE / name / "client/usr/lib/ha/ha"
         # The manual's root file system has PostgreSQL.
         os.environ.setdefault("HA_DEBIAN_ROOT", str(next(STORE.glob("bookworm-postgresql-15_*_nftables"), "")))
         if not os.environ["HA_DEBIAN_ROOT"]:
             raise LabError("The hosts have no root file system yet. Run 'deploy/lab/manual root'.")
 
-    def command(self, word: str, host: str) -> None:
-        run(*self.debian, word, host[1])
+    def install(self) -> None:
+        self.boot()
+        for host in self.hosts:
+            self.shell(host, "systemctl disable -q --now postgresql mariadb.socket mariadb redis-server nginx haproxy")
+            self.shell(host, "systemctl disable -q --now keepalived pacemaker corosync ssh; rm -rf /etc/corosync")
+            self.debian("install", host)
+        run("dpkg-deb", "-x", f"/proc/{self.init('d1')}/root/root/ha.deb", STORE / self.prefix / "client")
 
-    def on(self, host: str, script: str, given: str = "") -> str:
-        return run(*self.debian, "on", host[1], "bash", "-c", script, given=given)
-
-    def init(self, host: str) -> int:
-        """The pid of the host's systemd on this machine; 0 while the host is off."""
-        fields = read(str(STORE / self.name / host[1] / "init")).split()
-        return int(fields[0]) if fields and read(f"/proc/{fields[0]}/net/dev") else 0
-
-    def boot(self) -> None:
-        self.down()
-        run(*self.debian, "bare", str(len(self.members)))
-        run(*self.client, "ip", "addr", "add", f"{CLIENT}/24", "dev", "hub")
-        for host in self.members:
-            self.on(host, "systemctl disable -q --now postgresql mariadb.socket mariadb redis-server nginx haproxy")
-            self.on(host, "systemctl disable -q --now keepalived pacemaker corosync ssh; rm -rf /etc/corosync")
-            self.command("install", host)
-        run("dpkg-deb", "-x", f"/proc/{self.init('d1')}/root/root/ha.deb", STORE / self.name / "client")
-
-    def form(self, lost_after: str) -> None:
-        made = self.on("d1", "ha cluster make " + " ".join(f"{host}={CLIENT}{host[1]}" for host in self.servers))
-        self.on("d1", f"printf 'revision = 2\\nlost-after = {lost_after}\\n' >> /etc/ha/nodes.conf")
-        self.on("d1", "systemctl restart ha")
-        wait("the cluster port of d1", lambda: self.on("d1", "ss -Hltn sport = 5490"))
-        for host, token in zip(self.servers[1:], re.findall(r"ha cluster join (\S+)", made), strict=True):
-            self.on(host, f"ha cluster join {token}")
-        self.wait_online(self.servers)
-        for host in sorted(set(self.members) - set(self.servers)):
-            added = self.on("d1", f"ha node add {host}={CLIENT}{host[1]} --witness")
-            self.on(host, re.findall(r"ha cluster join \S+", added)[0])
-        self.wait_online(self.members)
-
-    def wait_online(self, hosts: tuple[str, ...]) -> None:
-        def are_online() -> bool:
-            return all(self.status(host).get("nodesOnline") == len(hosts) for host in hosts)
-
-        wait(f"{', '.join(hosts)} online", are_online, every=0.5, limit=LIMIT_S)
+    def form_cluster(self, lost_after: str) -> None:
+        self.form([host for host in self.hosts if host not in self.servers], lost_after)
 
     def start_database(self, fence: str, settings: str = "") -> None:
-        self.on("d1", CREATE_ROLES)
+        self.shell("d1", CREATE_ROLES)
         for host in self.servers:
-            self.on(host, LISTEN if host == "d1" else f"{LISTEN}mkdir aside; mv {DATA}/* aside")
-        self.on("d1", "ha secret set replicator", "for-the-lab\n")
-        self.on("d1", f"ha init postgresql --address {ADDRESS} --fence {fence}")
-        self.on("d1", "cat >> /etc/ha/cluster.conf; ha apply --no-wait", settings)
-
-    def status(self, host: str) -> dict[str, Any]:
-        """Empty if the daemon does not answer. It starts no ha command, which would load the hosts."""
-        socket = f"/proc/{self.init(host)}/root/run/ha/api.sock"
-        try:
-            return dict(json.loads(run("curl", "-sfm", "5", "--unix-socket", socket, "http://ha/v1/status")))
-        except LabError:
-            return {}
+            self.shell(host, LISTEN if host == "d1" else f"{LISTEN}mkdir aside; mv {DATA}/* aside")
+        self.shell("d1", "ha secret set replicator", "for-the-lab\n")
+        self.shell("d1", f"ha init postgresql --address {VIRTUAL_IP} --fence {fence}")
+        self.shell("d1", "cat >> /etc/ha/cluster.conf; ha apply --no-wait", settings)
 
     def has_address(self, host: str) -> bool:
-        return f"|-- {ADDRESS}\n" in read(f"/proc/{self.init(host)}/net/fib_trie")
+        return self.has(host, "address")
 
     def is_primary(self, host: str) -> bool:
         pid = self.init(host)
@@ -128,7 +80,7 @@ class Hosts:
 
     def sql(self, text: str) -> str | None:
         """Runs a statement through the virtual IP; None if it fails or blocks."""
-        target = f"host={ADDRESS} user=app password=for-the-lab dbname=postgres connect_timeout=2"
+        target = f"host={VIRTUAL_IP} user=app password=for-the-lab dbname=postgres connect_timeout=2"
         try:
             return run(*self.client, "timeout", "3", "psql", "-XAtqc", text, target).strip()
         except LabError:
@@ -141,21 +93,13 @@ class Hosts:
         """Waits until the cluster is HEALTHY and every standby may be promoted, and returns the primary."""
 
         def primary() -> str:
-            statuses = [self.status(host) for host in self.members]
-            if any(status.get("state") != "HEALTHY" or status["transition"] != "settled" for status in statuses):
+            if not self.is_healthy():
                 return ""
             found = [host for host in self.servers if self.is_primary(host) and self.has_address(host)]
             names = self.sql("show synchronous_standby_names") or ""
             return found[0] if found and all(host in names for host in self.servers if host != found[0]) else ""
 
         return wait("a HEALTHY cluster with all standbys", primary, every=0.5, limit=LIMIT_S)
-
-    def report(self) -> str:
-        script = "ha status; ha events | tail -30; journalctl -u ha -n 40 -o short-precise; true"
-        return "".join(f"--- {host}\n{self.on(host, script)}" for host in self.members if self.init(host))
-
-    def down(self) -> None:
-        run(*self.debian, "down")
 
 
 class Observer(threading.Thread):
@@ -179,7 +123,7 @@ class Load:
     """`ha test failover` on the client. It writes until `end`, and then verifies every acknowledged row."""
 
     def __init__(self, hosts: Hosts) -> None:
-        begun, gate = (STORE / hosts.name / name for name in ("load.begun", "load.end"))
+        begun, gate = (STORE / hosts.prefix / name for name in ("load.begun", "load.end"))
         begun.unlink(missing_ok=True)
         gate.unlink(missing_ok=True)
         os.mkfifo(gate)
@@ -189,7 +133,7 @@ class Load:
         # The command gives up on a server that does not answer within seconds, which a busy machine can cause.
         for _ in range(LOAD_STARTS):
             self.process = subprocess.Popen(
-                [*hosts.client, str(hosts.program), "test", "failover", ADDRESS, *options.split(), *trigger],
+                [*hosts.client, str(hosts.client_program), "test", "failover", VIRTUAL_IP, *options.split(), *trigger],
                 env={**os.environ, "PGPASSWORD": "for-the-lab"},
                 stdout=subprocess.PIPE,
                 text=True,

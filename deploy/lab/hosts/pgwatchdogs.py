@@ -4,9 +4,9 @@ import subprocess
 import sys
 import threading
 
-from labs import read
+from labs import HERE, read
 
-from hosts.pghosts import HERE, Hosts
+from hosts.pghosts import Hosts
 
 # The simulated device appears a moment after the host's init has started.
 NODE_SETUP = """echo 'watchdog = /dev/watchdog' >> /etc/ha/node.conf
@@ -32,8 +32,8 @@ class HostWatchdog(threading.Thread):
             init = self.hosts.init(self.host)
             if self.has_systemd(init) and self.expires(init):
                 self.resets += 1
-                self.hosts.command("cut", self.host)
-                threading.Thread(target=self.hosts.command, args=("boot", self.host), daemon=True).start()
+                self.hosts.debian("cut", self.host)
+                threading.Thread(target=self.hosts.debian, args=("boot", self.host), daemon=True).start()
 
     @staticmethod
     def has_systemd(init: int) -> bool:
@@ -47,3 +47,13 @@ class HostWatchdog(threading.Thread):
                 pass
             device.kill()
         return device.returncode == 0
+
+
+def start_watchdogs(hosts: Hosts, setup: str = "") -> list[HostWatchdog]:
+    """Gives each server a watchdog until the hosts are removed, and runs the further script `setup` there."""
+    watchdogs = [HostWatchdog(hosts, host) for host in hosts.servers]
+    for watchdog in watchdogs:
+        watchdog.start()
+        hosts.cleanup.callback(watchdog.is_over.set)
+        hosts.shell(watchdog.host, NODE_SETUP + setup)
+    return watchdogs

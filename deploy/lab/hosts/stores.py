@@ -1,7 +1,6 @@
 """MinIO as a witness store, behind a proxy that can delay requests and drop answers. Both run in a lab's network
 namespace, which has no way out. HA_TEST_MINIO is the path of the program."""
 
-import ctypes
 import os
 import random
 import shutil
@@ -15,10 +14,11 @@ from pathlib import Path
 
 from labs import LabError, wait
 
+from hosts.system import enter_network
+
 PORT, MINIO_PORT = 9100, 9101
 BUCKET, KEY_ID, SECRET_KEY = "witness", "lab", "for-the-lab"
 LONGEST_DELAY_S = 30
-CLONE_NEWNET = 0x40000000
 
 
 class Store:
@@ -59,9 +59,7 @@ class Store:
 
     def serve(self) -> None:
         """This thread enters the namespace, and the threads of the requests inherit it."""
-        with Path("/run/netns", self.namespace).open("rb") as namespace:
-            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), CLONE_NEWNET) != 0:
-                raise OSError(ctypes.get_errno(), "setns")
+        enter_network(self.namespace)
         Proxy(self).serve_forever()
 
     def is_faulty(self) -> bool:

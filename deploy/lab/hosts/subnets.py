@@ -8,7 +8,9 @@ import textwrap
 from pathlib import Path
 from typing import Any
 
-from labs import Lab, LabError, wait
+from labs import Lab, wait
+
+from hosts.system import run
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/routed-addresses.md"
 SUBNET = {"n1": 1, "n2": 1, "n3": 2}
@@ -109,12 +111,7 @@ class Subnets:
         self.lab.down()
 
     def on_router(self, *words: str) -> str:
-        result = subprocess.run(
-            ["ip", "netns", "exec", self.router, *words], capture_output=True, text=True, check=False
-        )
-        if result.returncode != 0:
-            raise LabError(f"router: {' '.join(words)}: {result.stdout}{result.stderr}")
-        return result.stdout
+        return run("ip", "netns", "exec", self.router, *words)
 
     def start_on_router(self, name: str, *words: str) -> subprocess.Popen[bytes]:
         """Starts a program whose output goes to the file `name` in the router's directory."""

@@ -5,6 +5,7 @@ import re
 import time
 from pathlib import Path
 
+from drivers.pacemaker import Pacemaker
 from labs import LabError, read, wait
 from stacks import STACKS
 
@@ -41,7 +42,7 @@ class CostTrial(ClusterTrial):
         # Polling with crm_mon during the whole election would add to Pacemaker's CPU time.
         if not any("-> S_IDLE" in read(f"{self.lab.folder}/{host}/log/pacemaker.log") for host in self.lab.hosts):
             return False
-        return self.lab.on("n1", "crm_mon", "-1", "--output-as=xml").count('online="true"') == len(self.lab.hosts)
+        return Pacemaker(self.lab).is_formed()
 
     def _idle(self) -> Figures:
         """Returns the mean of the hosts. The agents' processes do not count."""

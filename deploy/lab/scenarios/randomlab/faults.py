@@ -10,8 +10,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from hosts.pghosts import run
-from hosts.sitehosts import address_of, management_address_of
+from hosts.debianhosts import address_of
+from hosts.sitehosts import management_address_of
+from hosts.system import run
 
 from scenarios.randomlab import effects
 from scenarios.randomlab.effects import require
@@ -61,10 +62,10 @@ def _drop(scene: Scene, seconds: int, *matches: str) -> None:
     table = f"table bridge fault{threading.get_native_id()}"
     rules = "".join(f"{match} counter drop; " for match in matches)
     chains = (f"chain {hook}_ {{ type filter hook {hook} priority 0; {rules}}}; " for hook in ("input", "postrouting"))
-    run(*scene.stage.outside, "nft", f"{table} {{ {''.join(chains)}}}")
+    run(*scene.stage.client, "nft", f"{table} {{ {''.join(chains)}}}")
     scene.sleep(seconds)
-    counters = re.findall(r"counter packets (\d+)", run(*scene.stage.outside, "nft", f"list {table}"))
-    run(*scene.stage.outside, "nft", f"delete {table}")
+    counters = re.findall(r"counter packets (\d+)", run(*scene.stage.client, "nft", f"list {table}"))
+    run(*scene.stage.client, "nft", f"delete {table}")
     require(any(map(int, counters)), "no frame was dropped")
 
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field
 
 from scenarios.randomlab.history import History
-from scenarios.randomlab.managers import Ha, IpmiHa, Manager, Pacemaker, UnfencedHa
+from scenarios.randomlab.managers import Ha, IpmiHa, Manager, PacemakerManager, UnfencedHa
 from scenarios.randomlab.services import Service
 from scenarios.randomlab.services.mariadb import Mariadb
 from scenarios.randomlab.services.postgres import Postgres
@@ -51,7 +51,7 @@ LAYOUTS = {
     "redis": Layout("Redis on three hosts", Redis(), 3),
     "redis-pair": Layout("Redis on two hosts", RedisPair(), 2, debian=13),
     "redis-witness": Layout("Redis on two hosts, and a witness", RedisPair(), 2, witnesses=1),
-    "pacemaker": Layout("pair under Pacemaker, with the same rounds for the same seed", Web(), 2, manager=Pacemaker()),
-    "pcmk-unfenced": Layout("the same for unfenced", Web(), 2, manager=Pacemaker(has_fencing=False)),
-    "pcmk-trio": Layout("the same for trio", Web(), 3, manager=Pacemaker()),
+    "pacemaker": Layout("pair under Pacemaker, with the same rounds for a seed", Web(), 2, manager=PacemakerManager()),
+    "pcmk-unfenced": Layout("the same for unfenced", Web(), 2, manager=PacemakerManager(has_fencing=False)),
+    "pcmk-trio": Layout("the same for trio", Web(), 3, manager=PacemakerManager()),
 }

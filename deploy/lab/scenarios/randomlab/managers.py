@@ -4,10 +4,11 @@ import os
 from abc import ABC, abstractmethod
 from contextlib import suppress
 from dataclasses import dataclass
-from xml.etree import ElementTree
 
+from drivers.pacemaker import Pacemaker, operation, primitive, virtual_ip
 from hosts import bmc
-from hosts.sitehosts import LIMIT_S, VIRTUAL_IP, Site, address_of
+from hosts.debianhosts import LIMIT_S, VIRTUAL_IP, address_of
+from hosts.sitehosts import Site
 from labs import LabError, wait
 
 from scenarios.randomlab.services import PASSWORD, Service
@@ -79,8 +80,8 @@ class Ha(Manager):
     def start(self, site: Site, servers: list[str], service: Service) -> None:
         site.form([host for host in site.hosts if host not in servers])
         if service.secret:
-            site.on("d1", f"ha secret set {service.secret}", f"{PASSWORD}\n")
-        site.on("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} {self.fencing(site)}")
+            site.shell("d1", f"ha secret set {service.secret}", f"{PASSWORD}\n")
+        site.shell("d1", f"ha init {service.recipe} --address {VIRTUAL_IP} {self.fencing(site)}")
         self.apply(site)
 
     def fencing(self, site: Site) -> str:
@@ -88,7 +89,7 @@ class Ha(Manager):
         return "--fence fence_lab"
 
     def apply(self, site: Site) -> None:
-        site.on("d1", "ha apply --no-wait")
+        site.shell("d1", "ha apply --no-wait")
 
     def commands(self, service: Service) -> Commands:
         flags = "--yes --no-wait"
@@ -110,16 +111,16 @@ class Ha(Manager):
         )
 
     def state(self, site: Site, host: str) -> str:
-        status = site.get(host, "status")
+        status = site.view(host)
         problems = {one["code"] for one in status.get("conditions", []) if one["severity"] != "info"}
         return "HEALTHY" if problems and problems <= REPORTS_OF_THE_PAST else str(status.get("state", ""))
 
     def is_drained(self, site: Site, host: str) -> bool:
-        nodes = (node for one in site.hosts for node in site.get(one, "status").get("nodes", []))
+        nodes = (node for one in site.hosts for node in site.view(one).get("nodes", []))
         return any((node["name"], node["state"]) == (host, "drained") for node in nodes)
 
     def is_idle(self, site: Site, host: str) -> bool:
-        return site.get(host, "status").get("transition") == "settled"
+        return site.view(host).get("transition") == "settled"
 
 
 class IpmiHa(Ha):
@@ -142,9 +143,9 @@ class UnfencedHa(Ha):
         return "--fence none"
 
     def apply(self, site: Site) -> None:
-        site.on("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
-        site.on("d1", "ha apply --yes --wait=120s")
-        site.on("d1", "ha conditions ack fencing-disabled")
+        site.shell("d1", "sed -i '/^# cluster.properties.failover-without-fencing/s/^# //' /etc/ha/cluster.conf")
+        site.shell("d1", "ha apply --yes --wait=120s")
+        site.shell("d1", "ha conditions ack fencing-disabled")
 
 
 # Pacemaker stays down on a host that is back in time to receive the notice of its own fencing. Real hosts boot more
@@ -173,26 +174,12 @@ nodelist {{
 {nodes}}}
 """
 # The settings that 'ha init service' writes, and the monitor interval that is usual with Pacemaker.
-PACEMAKER_SETUP = """set -e
-crm_attribute -n priority-fencing-delay -v 15s
-for setting in resource-stickiness=100 migration-threshold=3 failure-timeout=10m priority=1; do
-  crm_attribute -t rsc_defaults -n "${setting%=*}" -v "${setting#*=}"
-done
-cibadmin --replace -o resources --xml-pipe
-"""
-PACEMAKER_RESOURCES = """<resources>
-<primitive id="power" class="stonith" type="fence_lab"><instance_attributes id="power-p">
-  <nvpair id="power-hosts" name="pcmk_host_list" value="{hosts}"/></instance_attributes></primitive>
-<group id="service">
-  <primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip-p">
-    <nvpair id="vip-ip" name="ip" value="{address}"/></instance_attributes>
-    <operations><op id="vip-m" name="monitor" interval="10s"/></operations></primitive>
-  <primitive id="app" class="systemd" type="nginx">
-    <operations><op id="app-m" name="monitor" interval="10s"/></operations></primitive>
-</group></resources>"""
+DEFAULTS = {"resource-stickiness": 100, "migration-threshold": 3, "failure-timeout": "10m", "priority": 1}
+APPLICATION = primitive("app", "systemd:nginx", operation("monitor", "10s"))
+QUERY_LIMIT_S = 10
 
 
-class Pacemaker(Manager):
+class PacemakerManager(Manager):
     """It runs only the web service."""
 
     notices_hangs = False
@@ -207,14 +194,16 @@ class Pacemaker(Manager):
         )
         setup = COROSYNC_SETUP.format(key=os.urandom(128).hex())
         for host in site.hosts:
-            site.on(host, setup, COROSYNC_CONF.format(nodes=nodes, two_node=len(site.hosts) == 2))
+            site.shell(host, setup, COROSYNC_CONF.format(nodes=nodes, two_node=len(site.hosts) == 2))
 
     def start(self, site: Site, servers: list[str], service: Service) -> None:
         for host in site.hosts:
-            site.on(host, "systemctl start --no-block pacemaker")
+            site.shell(host, "systemctl start --no-block pacemaker")
         wait("Pacemaker's election", lambda: self.state(site, "d1") == "HEALTHY", every=2, limit=LIMIT_S)
-        site.on("d1", f"crm_attribute -n stonith-enabled -v {str(self.has_fencing).lower()}")
-        site.on("d1", PACEMAKER_SETUP, PACEMAKER_RESOURCES.format(hosts=" ".join(servers), address=VIRTUAL_IP))
+        pacemaker = Pacemaker(site)
+        pacemaker.set("crm_config", {"stonith-enabled": str(self.has_fencing).lower(), "priority-fencing-delay": "15s"})
+        pacemaker.set("rsc_defaults", DEFAULTS)
+        pacemaker.replace_resources(f'<group id="service">{virtual_ip(VIRTUAL_IP)}{APPLICATION}</group>')
 
     def commands(self, service: Service) -> Commands:
         return Commands(
@@ -234,19 +223,18 @@ class Pacemaker(Manager):
         )
 
     def state(self, site: Site, host: str) -> str:
-        with suppress(LabError, ElementTree.ParseError):
-            view = ElementTree.fromstring(site.on(host, "timeout 10 crm_mon -1r --output-as=xml"))
-            nodes = {(one.get("online"), one.get("pending"), one.get("standby")) for one in view.findall("nodes/node")}
-            resources = {(one.get("role"), one.get("failed"), one.get("pending")) for one in view.iter("resource")}
-            has_quorum = view.find("summary/current_dc[@with_quorum='true']") is not None
-            is_whole = nodes == {("true", "false", "false")} and resources <= {("Started", "false", None)}
-            return "HEALTHY" if has_quorum and is_whole else "DEGRADED"
-        return ""
+        pacemaker = Pacemaker(site, QUERY_LIMIT_S)
+        if (view := pacemaker.view(host)) is None:
+            return ""
+        resources = {(one.get("role"), one.get("failed"), one.get("pending")) for one in view.iter("resource")}
+        has_quorum = view.find("summary/current_dc[@with_quorum='true']") is not None
+        is_whole = pacemaker.has_all_nodes(view) and resources <= {("Started", "false", None)}
+        return "HEALTHY" if has_quorum and is_whole else "DEGRADED"
 
     def is_drained(self, site: Site, host: str) -> bool:
         with suppress(LabError):
-            return site.on(host, f"timeout 10 crm_standby -N {host} -G -q").strip() == "on"
+            return site.shell(host, f"timeout {QUERY_LIMIT_S} crm_standby -N {host} -G -q").strip() == "on"
         return False
 
     def is_idle(self, site: Site, host: str) -> bool:
-        return "S_IDLE" in site.on(host, 'timeout 10 crmadmin -S "$(timeout 10 crmadmin -Dq 2>&1)" 2>&1; true')
+        return Pacemaker(site).is_idle(host)

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, suppress
 
-from hosts.pghosts import run
-from hosts.sitehosts import VIRTUAL_IP
+from hosts.debianhosts import VIRTUAL_IP
+from hosts.system import run
 from labs import LabError, read
 
 from scenarios.randomlab.effects import cpu_wait_s
@@ -34,8 +34,8 @@ class Observer:
         self.acknowledged: list[int] = []
         self.is_over = threading.Event()
         # ARP gets a port of its own. On the client's, the answers would hide a missing gratuitous ARP.
-        run(*stage.outside, "ip", "link", "add", "probe", "arp", "off", "up", "type", "veth", "peer", "name", "probes")
-        run(*stage.outside, "ip", "link", "set", "probes", "master", "hub", "up")
+        run(*stage.client, "ip", "link", "add", "probe", "arp", "off", "up", "type", "veth", "peer", "name", "probes")
+        run(*stage.client, "ip", "link", "set", "probes", "master", "hub", "up")
         stage.switch.on_fence = self._record_fencing
         self.pool = stage.cleanup.enter_context(ThreadPoolExecutor(16, initializer=stage.enter_network))
         stage.cleanup.callback(self.is_over.set)

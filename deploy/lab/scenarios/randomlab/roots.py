@@ -3,8 +3,8 @@
 import os
 import subprocess
 
-from hosts.pghosts import HERE, STORE
-from labs import LabError
+from hosts.debianhosts import STORE
+from labs import HERE, LabError
 
 PACKAGES_13 = (
     "postgresql,mariadb-server,mariadb-backup,valkey-server,pacemaker,pacemaker-cli-utils,resource-agents,"
@@ -16,9 +16,9 @@ DIRECTORIES = {12: "bookworm-postgresql-15_*_nftables", 13: f"trixie-{PACKAGES_1
 def make(release: int) -> int:
     """Returns the exit code."""
     if release == 12:
-        return subprocess.call([HERE / "manual", "root"])
+        return subprocess.call([f"{HERE}/manual", "root"])
     environment = os.environ | {"HA_DEBIAN_RELEASE": "trixie", "HA_DEBIAN_WITH": PACKAGES_13}
-    return subprocess.call([HERE / "debian", "root"], env=environment)
+    return subprocess.call([f"{HERE}/debian", "root"], env=environment)
 
 
 def select(release: int) -> None:

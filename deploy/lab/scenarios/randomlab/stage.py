@@ -1,16 +1,15 @@
 """The hosts of a layout, with their service under its cluster manager."""
 
-import ctypes
 import errno
-import os
 import shlex
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 
-from hosts.pghosts import STORE
-from hosts.sitehosts import POWER_PORT, POWER_SWITCH, Site
+from hosts.debianhosts import POWER_PORT, STORE
+from hosts.sitehosts import POWER_SWITCH, Site
+from hosts.system import enter_network
 from labs import LabError
 
 from scenarios.randomlab.layouts import Layout
@@ -28,20 +27,20 @@ class Stage(Site):
 
     def set_up(self) -> None:
         with ThreadPoolExecutor() as pool:
-            list(pool.map(lambda host: self.on(host, self.service.preparation(host == "d1")), self.servers))
+            list(pool.map(lambda host: self.shell(host, self.service.preparation(host == "d1")), self.servers))
         # What the lab wrote must survive the first power cut. The manager has to sync its own files.
         self.manager.install(self)
         for host in self.hosts:
-            self.on(host, "sync -f /")
+            self.shell(host, "sync -f /")
         self.manager.start(self, self.servers, self.service)
 
     def is_awake(self, host: str) -> bool:
-        return bool(self.init(host)) and not (STORE / self.name / f"{host[1]}.paused").exists()
+        return bool(self.init(host)) and not (STORE / self.prefix / f"{host[1]}.paused").exists()
 
     def attempt(self, host: str, script: str) -> tuple[bool, str]:
         """Runs a command that may fail or hang during a fault. Returns whether it succeeded, and its output."""
         try:
-            return True, self.on(host, f"cd /run; timeout -k 5 {COMMAND_LIMIT_S} bash -c {shlex.quote(script)} 2>&1")
+            return True, self.shell(host, f"cd /run; timeout -k 5 {COMMAND_LIMIT_S} bash -c {shlex.quote(script)} 2>&1")
         except LabError as error:
             return False, str(error).rpartition(" 2>&1: ")[2]
 
@@ -62,9 +61,7 @@ class Stage(Site):
 
     def enter_network(self) -> None:
         """Moves the calling thread, and no other, to the hosts' network."""
-        with open(f"/run/netns/{self.name}-debian", "rb") as namespace:
-            if ctypes.CDLL(None, use_errno=True).setns(namespace.fileno(), 0):
-                raise OSError(os.strerror(ctypes.get_errno()))
+        enter_network(self.namespace)
 
     def answers(self, *addresses: str) -> bool:
         """Returns whether a kernel answers at any of these addresses."""

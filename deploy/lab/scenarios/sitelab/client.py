@@ -5,9 +5,8 @@ import signal
 import subprocess
 import threading
 
-from hosts.pghosts import HERE
-from hosts.sitehosts import LIMIT_S, VIRTUAL_IP
-from labs import LabError
+from hosts.debianhosts import LIMIT_S, VIRTUAL_IP
+from labs import HERE, LabError
 
 from scenarios.sitelab.cluster import Cluster
 
@@ -18,7 +17,7 @@ class Client:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.is_over = cluster, threading.Event()
         self.both: list[str] = []
-        command = [*cluster.outside, str(HERE / "hosts/probe"), str(3 * LIMIT_S), "--address", VIRTUAL_IP]
+        command = [*cluster.client, f"{HERE}/hosts/probe", str(3 * LIMIT_S), "--address", VIRTUAL_IP]
         self.probe = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
     def __enter__(self) -> "Client":
@@ -35,9 +34,9 @@ class Client:
 
     def watch_address(self) -> None:
         while not self.is_over.wait(0.05):
-            holders = self.cluster.holders()
+            holders = self.cluster.holders("address")
             # The second look excludes a move between the reads of two hosts.
-            if len(holders) > 1 and self.cluster.holders() == holders:
+            if len(holders) > 1 and self.cluster.holders("address") == holders:
                 self.both = holders
 
     def outage_s(self, server: str) -> float:

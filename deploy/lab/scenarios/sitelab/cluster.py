@@ -3,8 +3,9 @@
 from contextlib import ExitStack
 
 from hosts import bmc
-from hosts.pghosts import run
-from hosts.sitehosts import LIMIT_S, VIRTUAL_IP, Site
+from hosts.debianhosts import LIMIT_S, VIRTUAL_IP
+from hosts.sitehosts import Site
+from hosts.system import run
 from labs import LabError, wait
 
 
@@ -20,14 +21,14 @@ class Cluster(Site):
         self.debian("install")
         self.form()
         fencing = bmc.equip(self) if self.has_bmcs else "--fence fence_lab"
-        self.on("d1", f"ha init service --unit nginx --address {VIRTUAL_IP} {fencing}")
-        self.on("d1", f"ha apply --wait={LIMIT_S}s")
+        self.shell("d1", f"ha init service --unit nginx --address {VIRTUAL_IP} {fencing}")
+        self.shell("d1", f"ha apply --wait={LIMIT_S}s")
         self.settled_active()
 
     def serving(self) -> str:
         """Returns the host that answers a client at the virtual IP, or an empty string."""
         try:
-            return run(*self.outside, "curl", "-sf", "--noproxy", "*", "-m", "1", f"http://{VIRTUAL_IP}/").strip()
+            return run(*self.client, "curl", "-sf", "--noproxy", "*", "-m", "1", f"http://{VIRTUAL_IP}/").strip()
         except LabError:
             return ""
 
@@ -35,8 +36,6 @@ class Cluster(Site):
         """Waits until every node reports a HEALTHY cluster with nothing to do, and returns the host that serves."""
 
         def active() -> str:
-            statuses = (self.get(host, "status") for host in self.hosts)
-            is_settled = all((one.get("state"), one.get("transition")) == ("HEALTHY", "settled") for one in statuses)
-            return self.serving() if is_settled and self.are_online() else ""
+            return self.serving() if self.is_healthy() and self.are_online() else ""
 
         return wait("a HEALTHY cluster that serves", active, every=0.5, limit=LIMIT_S)

@@ -5,7 +5,7 @@ import json
 import statistics
 from collections.abc import Callable, Iterator
 
-from hosts.sitehosts import LIMIT_S
+from hosts.debianhosts import LIMIT_S
 from labs import LabError, wait
 
 from scenarios.sitelab.client import Client
@@ -42,7 +42,7 @@ class Incident:
 
         def server() -> str:
             # A request starts a process, so none is sent before the address has moved.
-            found = self.cluster.serving() if others & set(self.cluster.holders()) else ""
+            found = self.cluster.serving() if others & set(self.cluster.holders("address")) else ""
             return found if found in others else ""
 
         return wait(f"the service to fail over from {self.active}", server, limit=limit_s)
@@ -66,15 +66,15 @@ def pauses(cluster: Cluster, _runs: int) -> Iterator[str]:
 
 def traces_of_recovery(cluster: Cluster) -> tuple[int, list[str]]:
     """Returns what a fencing changes, even a pending one, and what a restart of nginx or of a daemon changes."""
-    fencings = len(json.loads(cluster.on("d1", "ha fence history --json"))["records"])
-    return fencings, [cluster.on(host, "systemctl show -p InvocationID nginx ha") for host in cluster.hosts]
+    fencings = len(json.loads(cluster.shell("d1", "ha fence history --json"))["records"])
+    return fencings, [cluster.shell(host, "systemctl show -p InvocationID nginx ha") for host in cluster.hosts]
 
 
 def power_off(cluster: Cluster, limit_s: float = LIMIT_S, closes_connections: bool = False) -> float:
     incident = Incident(cluster)
     with Client(cluster) as client:
         if closes_connections:
-            cluster.on(incident.active, "systemctl kill --signal KILL ha")
+            cluster.shell(incident.active, "systemctl kill --signal KILL ha")
         cluster.debian("cut", incident.active)
         outage_s = client.outage_s(incident.wait_for_failover(limit_s))
     # Only the cluster switches the host on again.
@@ -105,12 +105,12 @@ def powered_off(cluster: Cluster, runs: int) -> Iterator[str]:
 
 
 def powered_off_early(cluster: Cluster, _runs: int) -> Iterator[str]:
-    default = cluster.on("d1", "sed -n 's/^lost-after *= *//p' /etc/ha/nodes.conf").strip()
+    default = cluster.shell("d1", "sed -n 's/^lost-after *= *//p' /etc/ha/nodes.conf").strip()
     set_lost_after(cluster, f"{LONG_LOST_AFTER_S}s")
     first = cluster.settled_active()
     outage_s = power_off(cluster, EARLY_LIMIT_S)
     # The same host fails again, because the node that has just booted may not have verified the others' devices yet.
-    cluster.on(first, f"ha move service --to {first} --yes --wait={LIMIT_S}s")
+    cluster.shell(first, f"ha move service --to {first} --yes --wait={LIMIT_S}s")
     exited_s = power_off(cluster, EARLY_LIMIT_S, closes_connections=True)
     set_lost_after(cluster, default)
     yield f"failed over with lost-after = {LONG_LOST_AFTER_S}s; outage {outage_s:.2f} s"
@@ -119,10 +119,10 @@ def powered_off_early(cluster: Cluster, _runs: int) -> Iterator[str]:
 
 def set_lost_after(cluster: Cluster, duration: str) -> None:
     def settings() -> set[str]:
-        return {cluster.on(host, "grep ^lost-after /etc/ha/nodes.conf") for host in cluster.hosts}
+        return {cluster.shell(host, "grep ^lost-after /etc/ha/nodes.conf") for host in cluster.hosts}
 
     before = settings()
-    cluster.on("d1", f"ha cluster set lost-after {duration}")
+    cluster.shell("d1", f"ha cluster set lost-after {duration}")
     wait(f"lost-after = {duration} on all nodes", lambda: not settings() & before, every=0.5)
 
 
@@ -145,17 +145,17 @@ def hung_disk(cluster: Cluster, _runs: int) -> Iterator[str]:
     incident = Incident(cluster)
 
     def shown() -> str:
-        problems = [one for host in cluster.hosts for one in cluster.get(host, "status").get("attention", [])]
+        problems = [one for host in cluster.hosts for one in cluster.view(host).get("attention", [])]
         return next((one["text"] for one in problems if "disk" in one["text"]), "")
 
     cluster.debian("hang-disk", incident.active)
-    cluster.on(incident.active, "systemctl kill --signal KILL nginx")
+    cluster.shell(incident.active, "systemctl kill --signal KILL nginx")
     text = wait("the status to show the hung disk", shown, every=0.2, limit=LIMIT_S)
     server = wait("the service to recover while the disk hangs", cluster.serving, every=0.5, limit=LIMIT_S)
     cluster.debian("release-disk", incident.active)
     wait("all nodes to be online", cluster.are_online, every=0.5, limit=LIMIT_S)
     # The failure of nginx would keep the cluster DEGRADED until its failure-timeout.
-    cluster.on(incident.standby, "ha cleanup --no-wait")
+    cluster.shell(incident.standby, "ha cleanup --no-wait")
     cluster.settled_active()
     incident.expect_fencings([], ["off"], ["reboot"])
     yield f"{server} served while the disk of {incident.active} hung. The status said: {text}"
