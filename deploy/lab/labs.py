@@ -18,6 +18,8 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 PROGRAM = os.environ.get("HA_PROGRAM", os.path.join(ROOT, "artifacts/ha"))
 ADDRESS = "10.77.0.100"
 LIMIT = 60
+# The options of `lab cut`.
+CUTS = {"cut": [], "deaf": ["--in"], "mute": ["--out"], "cable": ["--cable"]}
 # What carries the clusters of ha: `lab --engine` says it.
 EMBEDDED = os.environ.get("HA_LAB_ENGINE") == "embedded"
 # lost-after or corosync's token in milliseconds, for tools that work with any value. The tests set the engine's default,
@@ -114,7 +116,11 @@ class Lab:
 
     def put(self, host, path, text, mode="644"):
         """A file on a host; its path there, which is one of the lab's own folder."""
-        path = os.path.join(self.folder, host, os.path.basename(path))
+        return self.write(f"{host}/{os.path.basename(path)}", text, mode)
+
+    def write(self, name, text, mode="644"):
+        """A file in the lab's own folder; its path."""
+        path = os.path.join(self.folder, name)
         with open(path, "w", encoding="utf8") as file:
             file.write(text)
         os.chmod(path, int(mode, 8))
@@ -130,6 +136,14 @@ class Lab:
 
     def others(self, host):
         return [one for one in self.hosts if one != host]
+
+    def nodes(self):
+        """The content of the section "nodes" of a cluster file."""
+        return ", ".join(f"{host} {{ id = {host[1:]}, addresses = [{self.network}{host[1:]}] }}" for host in self.hosts)
+
+    def restart(self, host, check=True):
+        self.run("power", host[1:], "off", check=check)
+        self.run("power", host[1:], "on", check=check)
 
     def status(self, host, timeout=3):
         """What `ha status --json` prints on a host; nothing when its program does not answer."""
@@ -167,21 +181,21 @@ class Lab:
         """Processes of a host whose command line has all these words, as this machine numbers them."""
         return [number for number, _, line in self.processes(host) if all(word in line for word in words)]
 
-    def kill(self, host, *words):
-        """Ends processes of a host at once."""
+    def kill(self, host, *words, sent=signal.SIGKILL):
+        """Ends processes of a host at once, or sends them another signal."""
         for number in self.pids(host, *words):
             try:
-                os.kill(number, signal.SIGKILL)
+                os.kill(number, sent)
             except OSError:
                 pass
 
-    def holders(self, what):
+    def holders(self, what, address=""):
         """The hosts that have the address, or the server's socket, as their kernels say."""
-        return [host for host in self.hosts if self.has(host, what)]
+        return [host for host in self.hosts if self.has(host, what, address)]
 
-    def has(self, host, what):
+    def has(self, host, what, address=""):
         pid = self.init(host)
-        return pid and (f"|-- {self.address}\n" in read(f"/proc/{pid}/net/fib_trie") if what == "address"
+        return pid and (f"|-- {address or self.address}\n" in read(f"/proc/{pid}/net/fib_trie") if what == "address"
                         else listens(pid, 80))
 
     def watch(self, name, seconds=LIMIT * 3):

@@ -1,10 +1,10 @@
 """What keeps the lab's virtual IP and web server alive: ours, or Pacemaker beside it. Each is asked in its own words."""
 import os
-import re
 
 from drivers import Seen
 from drivers.pacemaker import Pacemaker
-from labs import PROGRAM, LabError, example, wait
+from labs import PROGRAM, example, wait
+from scenarios.command import require
 
 
 class Ha:
@@ -25,13 +25,7 @@ class Ha:
     def configure(self, path=None):
         first = self.lab.hosts[0]
         wait("an epoch", lambda: (lambda now: now and now["coordinator"])(self.status(first)))
-        self.ha(first, "apply", path or self.example())
-
-    def example(self):
-        path = os.path.join(self.lab.folder, "web.conf")
-        with open(path, "w", encoding="utf8") as file:
-            file.write(example(self.lab.hosts))
-        return path
+        self.ha(first, "apply", path or self.lab.write("web.conf", example(self.lab.hosts)))
 
     def seen(self):
         for host in self.lab.living():
@@ -73,8 +67,8 @@ def need(stack):
     return ""
 
 
-def numbers(text, least, most, what):
-    """A list of whole numbers, as in 1000,500."""
-    if not re.fullmatch(r"\d+(,\d+)*", text) or any(not least <= int(part) <= most for part in text.split(",")):
-        raise LabError(f"{what} takes whole numbers from {least} to {most}, not '{text}'")
-    return [int(part) for part in text.split(",")]
+def chosen_stacks(options):
+    """The stacks that --stack names, once all of them are installed."""
+    names = options.choices("--stack", STACKS, "both")
+    require(*map(need, names))
+    return names

@@ -3,9 +3,9 @@ import os
 import re
 import subprocess
 
-from labs import PROGRAM, LabError, wait
-from drivers.pgstacks import Ours, Servers
-from stacks import Ha
+from labs import LabError, wait
+from drivers.pgstacks import Ours, Servers, two_devices
+from stacks import need
 
 SERVER = "/usr/sbin/mariadbd"
 # The hosts share /tmp, and a starting server would delete the temporary tables of the others.
@@ -21,9 +21,8 @@ class MariadbServers(Servers):
 
     def make(self, *settings):
         """Data on the first host, as its package makes it; the others have none, and are copied."""
-        with open(os.path.join(self.lab.folder, "mariadb.cnf"), "w", encoding="utf8") as file:
-            file.write("\n".join(["[mariadbd]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
-                                  "innodb_log_file_size = 32M", OWN_TMPDIR, *settings]) + "\n")
+        self.lab.write("mariadb.cnf", "\n".join(["[mariadbd]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
+            "innodb_log_file_size = 32M", OWN_TMPDIR, *settings]) + "\n")
         for host in self.hosts:
             self.lab.on(host, "chown", "mysql:", DATA)
         self.lab.on(self.hosts[0], "mariadb-install-db", f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}",
@@ -73,10 +72,9 @@ class MysqlServers(MariadbServers):
     acknowledging = "rpl_semi_sync_replica_enabled"
 
     def make(self, *settings):
-        with open(os.path.join(self.lab.folder, "mariadb.cnf"), "w", encoding="utf8") as file:
-            file.write("\n".join(["[mysqld]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
-                                  "loose-innodb_redo_log_capacity = 32M", "loose-mysqlx = 0", "performance_schema = 0",
-                                  OWN_TMPDIR, *settings]) + "\n")
+        self.lab.write("mariadb.cnf", "\n".join(["[mysqld]", "bind-address = *", "skip-name-resolve", "innodb_buffer_pool_size = 64M",
+            "loose-innodb_redo_log_capacity = 32M", "loose-mysqlx = 0", "performance_schema = 0",
+            OWN_TMPDIR, *settings]) + "\n")
         for host in self.hosts:
             self.lab.on(host, "chown", "mysql:", DATA)
         self.lab.on(self.hosts[0], MYSQL, f"--defaults-file={CONFIG}", "--user=mysql", f"--datadir={DATA}", "--initialize-insecure")
@@ -94,12 +92,7 @@ class OursMariadb(Ours):
     """Ours, with ha:mariadb."""
     place, words = "mysql", ("--kind", "mariadb", "--user", "app")
     example, shell, extra = "mariadb.conf", "mariadb", "test.extra"
-    device = "agent = fence_lab, targets = [db1, db2, db3]"
-    fencing = f"""fencing {{
-  first {{ {device}, params {{ device = first, pcmk_reboot_timeout = 4, pcmk_reboot_retries = 1 }} }}
-  power {{ {device} }}
-}}
-fencing-levels {{ db1 = [[first], [power]], db2 = [[first], [power]], db3 = [[first], [power]] }}"""
+    fencing = two_devices("db")
 
     def __init__(self, lab):
         super().__init__(lab)
@@ -111,7 +104,6 @@ fencing-levels {{ db1 = [[first], [power]], db2 = [[first], [power]], db3 = [[fi
 
     def prepare(self):
         """Data on the first host; gives the cluster's file."""
-        self.ha = Ha(self.lab)
         self.servers.make()
         other = f', binary = "{MYSQL}"' if MYSQL else ""
         return self.from_example("db", "10.0.0.3", ('replication_password = "secret://replicator"', f"replication_password = lab, config = {CONFIG}{other}"))
@@ -134,8 +126,8 @@ fencing-levels {{ db1 = [[first], [power]], db2 = [[first], [power]], db3 = [[fi
 
 def missing():
     """What is not installed here, as something to do; empty for nothing."""
-    if not os.access(os.path.join(PROGRAM, "ha"), os.X_OK):
-        return f"{PROGRAM}/ha does not exist: dotnet publish src/Ha.Node -c Release -o artifacts/ha"
+    if lacking := need("ha"):
+        return lacking
     if MYSQL and not os.access(MYSQL, os.X_OK):
         return f"HA_LAB_MYSQL is {MYSQL}, which is no program: name a mysqld"
     return "" if all(map(os.path.exists, (SERVER, "/usr/bin/mariadb-backup"))) else \

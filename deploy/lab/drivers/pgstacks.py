@@ -5,13 +5,12 @@ import os
 import re
 import signal
 import subprocess
-import tempfile
 import time
 from typing import ClassVar
 
 from drivers.pacemaker import Pacemaker, attributes, operation, primitive
-from labs import ADDRESS, PROGRAM, ROOT, TOKEN, LabError, read, wait
-from stacks import Ha
+from labs import ADDRESS, ROOT, TOKEN, LabError, read, wait
+from stacks import Ha, need
 
 BIN = "/usr/lib/postgresql/15/bin"
 HOME = "/var/lib/postgresql"
@@ -164,10 +163,24 @@ class Stack:
         """Makes a standby of a host that was primary, where its manager leaves that to a person (`by_person`)."""
 
 
+def two_devices(name):
+    """The fencing of an example whose nodes are NAME1 to NAME3, with a second way to switch each host off."""
+    device = f"agent = fence_lab, targets = [{name}1, {name}2, {name}3]"
+    return f"""fencing {{
+  first {{ {device}, params {{ device = first, pcmk_reboot_timeout = 4, pcmk_reboot_retries = 1 }} }}
+  power {{ {device} }}
+}}
+fencing-levels {{ {name}1 = [[first], [power]], {name}2 = [[first], [power]], {name}3 = [[first], [power]] }}"""
+
+
 class Ours(Stack):
     """Ours, with its own agent."""
     example, shell = "postgres.conf", "psql -U postgres -h /var/run/postgresql"
     fencing = "fencing { power { agent = fence_lab, targets = [pg1, pg2, pg3] } }"
+
+    def __init__(self, lab):
+        super().__init__(lab)
+        self.ha = Ha(lab)
 
     def from_example(self, name, network, *others):
         """The cluster file of the example, with the lab's hosts, address and power switch, and (what stands there, what shall)."""
@@ -187,16 +200,12 @@ class Ours(Stack):
 
     def prepare(self):
         """Data on the first host; gives the cluster's file."""
-        self.ha = Ha(self.lab)
         self.servers.make()
         text = self.from_example("pg", "10.0.0.2", ("/var/lib/postgresql/15/main", DATA), ("= replicator", "= postgres"))
         return "\n".join(line for line in text.splitlines() if "replication_password" not in line and " config " not in line) + "\n"
 
     def apply(self, text):
-        with tempfile.NamedTemporaryFile("w", suffix=".conf", encoding="utf8") as file:
-            file.write(text)
-            file.flush()
-            self.ha.configure(file.name)
+        self.ha.configure(self.lab.write("database.conf", text, "600"))
 
     def status(self):
         return next((one for one in map(self.ha.status, self.lab.living()) if one), None)
@@ -211,6 +220,10 @@ class Ours(Stack):
     def ready(self, host):
         return self.servers.ask(
             host, "select count(*) from pg_stat_replication where sync_state = 'quorum'") == str(len(self.hosts) - 1)
+
+    def wait_for_member(self, host, other):
+        wait(f"{host} in the cluster", lambda: (lambda now: now and all(
+            node["state"] in ("online", "drained") for node in now["nodes"]))(self.ha.status(other)), limit=90)
 
     def switch(self, host, standby):
         self.ha.ha(standby, "move", "db-clone", "--yes", "--no-wait", check=False)
@@ -269,7 +282,7 @@ class Paf:
         """PAF cannot stop a primary that crashed, so that its host would be fenced for ever: its documentation leaves
         the cluster off at boot, until a person has seen to the data."""
         for host in self.servers.hosts:
-            open(os.path.join(self.lab.folder, host, "no-cluster"), "w", encoding="utf8").close()
+            self.lab.write(f"{host}/no-cluster", "")
 
     def is_off(self, host):
         """Nobody has begun the cluster on a host."""
@@ -281,8 +294,7 @@ class Paf:
         self.fresh(host)
         flag = os.path.join(self.lab.folder, host, "no-cluster")
         os.unlink(flag)
-        self.lab.run("power", host[1:], "off")
-        self.lab.run("power", host[1:], "on")
+        self.lab.restart(host)
         wait(f"the cluster on {host}", lambda: not self.is_off(host))
         self.servers.own()
         open(flag, "w", encoding="utf8").close()
@@ -316,7 +328,6 @@ class OursWithPaf(Paf, Ours):
     settle = 180
 
     def make(self):
-        self.ha = Ha(self.lab)
         self.data()
         params = ", ".join(f"{name} = {value}" for name, value in self.parameters.items())
         ops = "\n".join(f"      {name} {{ timeout = {seconds}s }}" for name, seconds in self.timeouts.items())
@@ -346,8 +357,7 @@ class OursWithPaf(Paf, Ours):
         if self.is_well(host):
             return
         other = next(one for one in self.lab.living() if one != host)
-        wait(f"{host} in the cluster", lambda: (lambda now: now and all(
-            node["state"] in ("online", "drained") for node in now["nodes"]))(self.ha.status(other)), limit=90)
+        self.wait_for_member(host, other)
         self.ha.ha(other, "node", "drain", host, "--wait=60s", check=False)
         self.fresh(host)
         self.ha.ha(other, "cleanup", "db", check=False)
@@ -359,7 +369,6 @@ class OursWithPgsql(Ours):
     hosts, by_person, settle = ("n1", "n2"), True, 180
 
     def make(self):
-        self.ha = Ha(self.lab)
         servers = self.servers
         servers.make(f"{RETRY} = 200ms")
         servers.by_hand("n1", "start")
@@ -393,8 +402,7 @@ class OursWithPgsql(Ours):
 
     def rejoin(self, host):
         other = next(one for one in self.hosts if one != host)
-        wait(f"{host} in the cluster", lambda: (lambda now: now and all(
-            node["state"] in ("online", "drained") for node in now["nodes"]))(self.ha.status(other)), limit=90)
+        self.wait_for_member(host, other)
         if self.servers.primary(1):
             return
         self.ha.ha(other, "node", "drain", host, "--wait=60s", check=False)
@@ -596,8 +604,8 @@ NEEDS = {
 def missing(name):
     """What a stack lacks here, as something to do; empty for nothing."""
     packages, files = NEEDS[name.removesuffix("-default")]
-    if not os.access(os.path.join(PROGRAM, "ha"), os.X_OK):
-        return f"{PROGRAM}/ha does not exist: dotnet publish src/Ha.Node -c Release -o artifacts/ha"
+    if lacking := need("ha"):
+        return lacking
     return "" if all(map(os.path.exists, (f"{BIN}/postgres", *files))) else f"{name} is not installed: deploy/need {packages}"
 
 

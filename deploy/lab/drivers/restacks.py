@@ -3,9 +3,9 @@ import os
 import re
 import socket
 
-from labs import PROGRAM, LabError
-from drivers.pgstacks import Ours, Servers
-from stacks import Ha
+from labs import LabError
+from drivers.pgstacks import Ours, Servers, two_devices
+from stacks import need
 
 PACKAGED = "/usr/bin/redis-server"
 OTHER = os.environ.get("HA_LAB_REDIS", "")
@@ -21,9 +21,8 @@ class RedisServers(Servers):
 
     def make(self, *settings):
         """Its configuration; all begin empty."""
-        with open(os.path.join(self.lab.folder, "redis.conf"), "w", encoding="utf8") as file:
-            file.write("\n".join(["bind * -::*", f"requirepass {PASSWORD}", "appendonly yes", f"logfile {DATA}/log",
-                                  f"unixsocket {DATA}/sock", *settings]) + "\n")
+        self.lab.write("redis.conf", "\n".join(["bind * -::*", f"requirepass {PASSWORD}", "appendonly yes", f"logfile {DATA}/log",
+            f"unixsocket {DATA}/sock", *settings]) + "\n")
         for host in self.hosts:
             self.lab.on(host, "chown", "redis:", DATA)
 
@@ -71,12 +70,7 @@ class RedisServers(Servers):
 class OursRedis(Ours):
     """Ours, with ha:redis."""
     place, words, example, shell = "redis", ("--kind", "redis"), "redis.conf", f"redis-cli -a {PASSWORD}"
-    device = "agent = fence_lab, targets = [re1, re2, re3]"
-    fencing = f"""fencing {{
-  first {{ {device}, params {{ device = first, pcmk_reboot_timeout = 4, pcmk_reboot_retries = 1 }} }}
-  power {{ {device} }}
-}}
-fencing-levels {{ re1 = [[first], [power]], re2 = [[first], [power]], re3 = [[first], [power]] }}"""
+    fencing = two_devices("re")
 
     def __init__(self, lab):
         super().__init__(lab)
@@ -84,7 +78,6 @@ fencing-levels {{ re1 = [[first], [power]], re2 = [[first], [power]], re3 = [[fi
 
     def prepare(self):
         """The cluster's file."""
-        self.ha = Ha(self.lab)
         self.servers.make()
         other = f', program = "{OTHER}", user = redis, datadir = {DATA}' if OTHER else ""
         return self.from_example("re", "10.0.0.4", ('password = "secret://redis"', f"password = {PASSWORD}, config = {CONFIG}{other}"))
@@ -101,8 +94,8 @@ fencing-levels {{ re1 = [[first], [power]], re2 = [[first], [power]], re3 = [[fi
 
 def missing():
     """What is not installed here, as something to do; empty for nothing."""
-    if not os.access(os.path.join(PROGRAM, "ha"), os.X_OK):
-        return f"{PROGRAM}/ha does not exist: dotnet publish src/Ha.Node -c Release -o artifacts/ha"
+    if lacking := need("ha"):
+        return lacking
     if OTHER and not os.access(OTHER, os.X_OK):
         return f"HA_LAB_REDIS is {OTHER}, which is no program: name a redis-server or valkey-server"
     # Another server has the package's account and folder.

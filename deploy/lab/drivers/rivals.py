@@ -46,8 +46,7 @@ class PacemakerMariadb(UnderPacemaker):
                  "create user app@'%'; create database test; grant all on test.* to app@'%'; "
                  # The agent promotes nobody who has no place in the log.
                  "insert into gtid_slave_pos values (0, 1, 1, 1);")
-        with open(os.path.join(self.lab.folder, "users.sql"), "w", encoding="utf8") as file:
-            file.write("use mysql;\nflush privileges;\n" + words.replace("; ", ";\n"))
+        self.lab.write("users.sql", "use mysql;\nflush privileges;\n" + words.replace("; ", ";\n"))
         self.lab.on("n1", "sh", "-c", "mariadbd --no-defaults --tmpdir=/dev/shm --user=mysql --datadir=\"$1\" --bootstrap < /run/ha-lab/users.sql", "sh", MYSQL)
         for host in self.hosts:
             place = os.path.join(self.lab.folder, host, "mysql")
@@ -84,10 +83,7 @@ class Sentinel(Stack):
 
     def make(self):
         self.servers.make(f"masterauth {PASSWORD}", f"dir {REDIS}", "repl-diskless-sync-delay 0", "protected-mode no")
-        script = os.path.join(self.lab.folder, "reconfigure")
-        with open(script, "w", encoding="utf8") as file:
-            file.write(RECONFIGURE)
-        os.chmod(script, 0o755)
+        self.lab.write("reconfigure", RECONFIGURE, "755")
         for host in self.hosts:
             self.start(host, "/run/ha-lab/redis.conf", *([] if host == "n1" else ["--replicaof", "10.77.0.11 6379"]))
         self.lab.on("n1", "ip", "addr", "add", f"{ADDRESS}/24", "dev", "eth0")

@@ -6,7 +6,7 @@ import struct
 import threading
 import time
 
-from hosts.vrrplab import Inside, listen, run, stamped
+from hosts.vrrplab import Inside, Listener, listen, run, stamped
 
 
 def text(octets):
@@ -41,23 +41,19 @@ class Frame:
                 self.option = text(raw[80:86]) if len(raw) >= 86 else None
 
 
-class Frames(threading.Thread):
+class Frames(Listener):
     """All frames that pass a device of a namespace."""
 
     def __init__(self, name, device):
-        super().__init__(daemon=True)
-        self.sock = listen(name, device)
-        self.lock, self.frames, self.ended = threading.Lock(), [], False
-        self.start()
+        self.lock, self.frames = threading.Lock(), []
+        super().__init__(listen(name, device))
 
-    def run(self):
-        while not self.ended:
-            if select.select([self.sock], [], [], 0.2)[0]:
-                raw, at, address = stamped(self.sock)
-                # PACKET_OUTGOING is 4.
-                frame = Frame(at, raw, address[2] != 4)
-                with self.lock:
-                    self.frames.append(frame)
+    def take(self):
+        raw, at, address = stamped(self.sock)
+        # PACKET_OUTGOING is 4.
+        frame = Frame(at, raw, address[2] != 4)
+        with self.lock:
+            self.frames.append(frame)
 
     def since(self, begin):
         with self.lock:
@@ -71,11 +67,6 @@ class Frames(threading.Thread):
         head = head[:10] + struct.pack("!H", checksum(head)) + head[12:]
         self.sock.send(bytes.fromhex(to.replace(":", "")) + bytes.fromhex(mac.replace(":", "")) + b"\x08\x00" + head + payload)
 
-    def end(self):
-        self.ended = True
-        self.join()
-        self.sock.close()
-
 
 def checksum(octets):
     total = sum(struct.unpack(f"!{len(octets) // 2}H", octets))
@@ -83,74 +74,59 @@ def checksum(octets):
     return ~(total + (total >> 16)) & 0xffff
 
 
-class Kernel(threading.Thread):
+class Kernel(Listener):
     """When addresses came to a host, and when they went."""
 
     def __init__(self, name):
-        super().__init__(daemon=True)
         with Inside(name):
             self.sock = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, 0)
             self.sock.bind((0, 0x110))
-        self.told, self.ended = [], False
-        self.start()
+        self.told = []
+        super().__init__(self.sock)
 
     def run(self):
         try:
             os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(60))
         except PermissionError:
             pass
-        while not self.ended:
-            if not select.select([self.sock], [], [], 0.2)[0]:
-                continue
-            data, now = self.sock.recv(65536), time.monotonic()
-            while len(data) >= 16:
-                length, kind = struct.unpack_from("=IH", data)
-                body = data[24:length]
-                while len(body) >= 4:
-                    size, which = struct.unpack_from("=HH", body)
-                    if size < 4:
-                        break
-                    if which == 1 and kind in (20, 21) and size in (8, 20):
-                        family = socket.AF_INET if size == 8 else socket.AF_INET6
-                        self.told.append((now, kind == 20, socket.inet_ntop(family, body[4:size])))
-                    body = body[(size + 3) & ~3:]
-                data = data[(length + 3) & ~3:] if length >= 16 else b""
+        super().run()
+
+    def take(self):
+        data, now = self.sock.recv(65536), time.monotonic()
+        while len(data) >= 16:
+            length, kind = struct.unpack_from("=IH", data)
+            body = data[24:length]
+            while len(body) >= 4:
+                size, which = struct.unpack_from("=HH", body)
+                if size < 4:
+                    break
+                if which == 1 and kind in (20, 21) and size in (8, 20):
+                    family = socket.AF_INET if size == 8 else socket.AF_INET6
+                    self.told.append((now, kind == 20, socket.inet_ntop(family, body[4:size])))
+                body = body[(size + 3) & ~3:]
+            data = data[(length + 3) & ~3:] if length >= 16 else b""
 
     def time_of(self, is_new, address):
         return next((at for at, new, one in list(self.told) if new == is_new and one == address), None)
 
-    def end(self):
-        self.ended = True
-        self.join()
-        self.sock.close()
 
-
-class Server(threading.Thread):
+class Server(Listener):
     def __init__(self, name, address):
-        super().__init__(daemon=True)
         with Inside(name):
             self.sock = socket.socket()
         self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.sock.bind(address)
         self.sock.listen(16)
-        self.ended = False
-        self.start()
+        super().__init__(self.sock)
 
-    def run(self):
-        while not self.ended:
-            if select.select([self.sock], [], [], 0.2)[0]:
-                client, _ = self.sock.accept()
-                with client:
-                    client.settimeout(3)
-                    try:
-                        self.serve(client)
-                    except OSError:
-                        pass
-
-    def end(self):
-        self.ended = True
-        self.join()
-        self.sock.close()
+    def take(self):
+        client, _ = self.sock.accept()
+        with client:
+            client.settimeout(3)
+            try:
+                self.serve(client)
+            except OSError:
+                pass
 
 
 class Names(Server):
@@ -196,7 +172,7 @@ class Mail(Server):
         self.texts.append("\n".join(mail))
 
 
-def arp(name, address):
+def arp(name, address, seconds=0.15):
     """The hardware addresses that answer one question of a namespace for an address."""
     with Inside(name):
         sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0806))
@@ -204,7 +180,7 @@ def arp(name, address):
     own = sock.getsockname()[4]
     sock.send(b"\xff" * 6 + own + struct.pack("!HHHBBH", 0x0806, 1, 0x0800, 6, 4, 1) + own
               + socket.inet_aton("10.88.0.200") + b"\0" * 6 + socket.inet_aton(address))
-    found, end = [], time.monotonic() + 0.15
+    found, end = [], time.monotonic() + seconds
     while (rest := end - time.monotonic()) > 0:
         if select.select([sock], [], [], rest)[0]:
             frame = sock.recv(128)

@@ -118,6 +118,15 @@ class Observer(threading.Thread):
                 if len(found) > 1 and has(found[0]):
                     self.findings.add(f"{' and '.join(found)} had {what} at the same time")
 
+    def conclude(self, fault: str, before: str, after: str, resets: int, seen: dict[str, Any]) -> float:
+        """Prints the line about a fault, and fails if there is a finding. Returns the writers' gap in seconds."""
+        gap = float(seen["longestGapMs"]) / 1000
+        writes = f"acknowledged {seen['acknowledged']}, lost {seen['lost']}"
+        print(f"{fault:20} primary {before} → {after}, gap {gap:4.1f} s, resets {resets}, {writes}", flush=True)
+        if self.findings:
+            raise LabError("; ".join(self.findings))
+        return gap
+
 
 class Load:
     """`ha test failover` on the client. It writes until `end`, and then verifies every acknowledged row."""

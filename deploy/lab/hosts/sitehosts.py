@@ -21,7 +21,7 @@ def management_address_of(host: str) -> str:
 
 
 class Site(DebianHosts):
-    """The hosts d1 to dN, booted with further `options` of 'debian bare'. Whatever it starts ends with `cleanup`."""
+    """The hosts d1 to dN, booted with further `options` of 'debian bare'. They are removed with `cleanup`."""
 
     status_limit_s, client_addresses = 3, (f"{CLIENT}/24 dev hub", f"{POWER_SWITCH}/24 dev manage")
 

@@ -2,6 +2,7 @@
 
 import ctypes
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -32,3 +33,23 @@ def built_package() -> Path | None:
 
 def chosen_package() -> Path | None:
     return Path(named) if (named := os.environ.get("HA_PACKAGE")) else built_package()
+
+
+def cpu_seconds(pid: int) -> tuple[float, float]:
+    """Returns the CPU time of a process, and that of its children that have ended."""
+    fields = Path(f"/proc/{pid}/stat").read_text(encoding="utf8").rpartition(") ")[2].split()[11:15]
+    user, system, children_user, children_system = (int(one) / os.sysconf("SC_CLK_TCK") for one in fields)
+    return user + system, children_user + children_system
+
+
+def hosts_cpu_seconds(prefix: str) -> float:
+    """Returns the CPU time of all hosts of deploy/lab/lab, or 0 if they have no cgroups."""
+    roots = (Path("/sys/fs/cgroup"), Path("/sys/fs/cgroup/unified"))
+    files = [file for root in roots for file in root.glob(f"{prefix}-lab-*/cpu.stat")]
+    return sum(int(file.read_text(encoding="utf8").split()[1]) for file in files) / 1e6
+
+
+def megabytes(pid: int, kind: str) -> float:
+    """`kind` is Rss or Pss."""
+    text = Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="utf8")
+    return sum(map(int, re.findall(rf"(?m)^{kind}:\s+(\d+) kB", text))) / 1024

@@ -19,6 +19,14 @@ VRID = 51
 FORK = multiprocessing.get_context("fork")
 
 
+def bench_options(parser, prefix):
+    """Adds the options that every bench has, and parses the command line."""
+    parser.add_argument("--prefix", default=prefix, help="name of the bench, 1 to 4 letters")
+    root = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../.."))
+    parser.add_argument("--program", default=os.environ.get("HA_PROGRAM", f"{root}/artifacts/ha") + "/ha")
+    return parser.parse_args()
+
+
 def run(*words, check=True):
     """What a command prints. What it says beside that may be about somebody else: a namespace that ends just now, say."""
     done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
@@ -73,47 +81,54 @@ def stamped(sock):
     return frame, now, address
 
 
-class Watch(threading.Thread):
-    """Every frame on the switch that matters: adverts, and ARP that speaks of the virtual address."""
+class Listener(threading.Thread):
+    """Calls `take` whenever its socket has something, until `end`."""
 
-    def __init__(self, bench, virtual_mac=None):
+    def __init__(self, sock):
         super().__init__(daemon=True)
-        self.sock = listen(bench.switch, "br0")
-        self.virtual_mac = virtual_mac
-        self.ended = False
-        self.lock = threading.Lock()
-        self.adverts = []          # (time, source, priority, version)
-        self.seen = 0              # ARP frames with the virtual address as sender
-        self.wrong = []            # F2: a frame with the virtual address and another MAC
-        self.replies = {}          # F3: replies by the target and the MAC that answers
+        self.sock, self.ended = sock, False
         self.start()
 
     def run(self):
         while not self.ended:
-            if not select.select([self.sock], [], [], 0.2)[0]:
-                continue
-            frame, now, _ = stamped(self.sock)
-            kind = frame[12:14]
-            if kind == b"\x08\x00" and frame[23] == 112:
-                at = 14 + (frame[14] & 15) * 4
-                with self.lock:
-                    self.adverts.append((now, socket.inet_ntoa(frame[26:30]), frame[at + 2], frame[at] >> 4))
-            elif kind == b"\x86\xdd" and frame[20] == 112:
-                with self.lock:
-                    self.adverts.append((now, socket.inet_ntop(socket.AF_INET6, frame[22:38]), frame[56], frame[54] >> 4))
-            elif kind == b"\x08\x06":
-                sender, mac = socket.inet_ntoa(frame[28:32]), frame[22:28]
-                if sender != VIP:
-                    continue
-                self.seen += 1
-                if self.virtual_mac and (mac != self.virtual_mac or frame[6:12] != self.virtual_mac):
-                    with self.lock:
-                        self.wrong.append((now, mac.hex(":"), frame[6:12].hex(":"), frame[21]))
+            if select.select([self.sock], [], [], 0.2)[0]:
+                self.take()
 
     def end(self):
         self.ended = True
         self.join()
         self.sock.close()
+
+
+class Watch(Listener):
+    """Every frame on the switch that matters: adverts, and ARP that speaks of the virtual address."""
+
+    def __init__(self, bench, virtual_mac=None):
+        self.virtual_mac = virtual_mac
+        self.lock = threading.Lock()
+        self.adverts = []          # (time, source, priority, version)
+        self.seen = 0              # ARP frames with the virtual address as sender
+        self.wrong = []            # F2: a frame with the virtual address and another MAC
+        super().__init__(listen(bench.switch, "br0"))
+
+    def take(self):
+        frame, now, _ = stamped(self.sock)
+        kind = frame[12:14]
+        if kind == b"\x08\x00" and frame[23] == 112:
+            at = 14 + (frame[14] & 15) * 4
+            with self.lock:
+                self.adverts.append((now, socket.inet_ntoa(frame[26:30]), frame[at + 2], frame[at] >> 4))
+        elif kind == b"\x86\xdd" and frame[20] == 112:
+            with self.lock:
+                self.adverts.append((now, socket.inet_ntop(socket.AF_INET6, frame[22:38]), frame[56], frame[54] >> 4))
+        elif kind == b"\x08\x06":
+            sender, mac = socket.inet_ntoa(frame[28:32]), frame[22:28]
+            if sender != VIP:
+                return
+            self.seen += 1
+            if self.virtual_mac and (mac != self.virtual_mac or frame[6:12] != self.virtual_mac):
+                with self.lock:
+                    self.wrong.append((now, mac.hex(":"), frame[6:12].hex(":"), frame[21]))
 
     def speakers(self, seconds, is6=None):
         """The priorities that were heard in the last seconds, resignations apart."""
@@ -245,6 +260,9 @@ class Bench:
 
     def address(self, host):
         return f"10.88.0.{11 + self.hosts.index(host)}"
+
+    def mac(self, host):
+        return run("ip", "-n", self.ns(host), "link", "show", "eth0").split("link/ether ")[1].split(" ")[0]
 
     def down(self):
         for name in run("ip", "netns", "list").split("\n"):
@@ -391,6 +409,9 @@ vrrp_instance web {{
   }}
 }}
 """)
+        self.start_keepalived(host, path)
+
+    def start_keepalived(self, host, path):
         base = f"{self.folder}/{host}"
         for kind in "prc":
             if os.path.exists(f"{base}.{kind}"):

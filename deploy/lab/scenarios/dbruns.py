@@ -6,10 +6,10 @@ import sys
 import time
 
 from labs import TOKEN, Lab, LabError, wait
+from scenarios.command import Options, require
 from scenarios.pgfaults import Breaker
 from drivers.pgload import Clients, is_good, reads
 from drivers.pgstacks import clock
-from stacks import numbers
 
 # The clients write until the cluster is whole again, and no longer than this after what broke is mended.
 LOAD_SECONDS = 15
@@ -44,40 +44,15 @@ def run(stack, fault):
 def main(doc, prefix, kind, known, disk, lacking, others):
     """A tool: its text, the lab's prefix, the stack, its faults by name, a disk's size, what is not installed, and what else it
     does, by option."""
-    faults, runs, token, keep, other = list(known), 1, TOKEN, False, None
     name = os.path.basename(sys.argv[0])
-    words = sys.argv[1:]
-    while words:
-        word = words.pop(0)
-        if word in ("-h", "--help"):
-            print(doc.replace("@FAULTS@", "\n".join(
-                f"{'Faults:' if not index else '':7} {name:11} {text}" for index, (name, text) in enumerate(known.items()))
-                + f"\n{'':7} {'all':11} each of them (default)\n"))
-            return 0
-        if word == "--keep":
-            keep = True
-        elif word in others:
-            other = others[word]
-        elif word == "--prefix" and words:
-            prefix = words.pop(0)
-        elif word == "--fault" and words:
-            faults = list(known) if words[0] == "all" else words[0].split(",")
-            words.pop(0)
-        elif word == "--runs" and words:
-            runs = numbers(words.pop(0), 1, 100, "--runs")[0]
-        elif word == "--token" and words:
-            token = numbers(words.pop(0), 100, 99999, "--token")[0]
-        else:
-            print(f"{name}: '{word}' is not known (--help)", file=sys.stderr)
-            return 64
-    unknown = [fault for fault in faults if fault not in known]
-    if unknown:
-        print(f"{name}: there is no fault {unknown[0]}; there are: {', '.join(known)}", file=sys.stderr)
-        return 64
-    if lacking:
-        print(f"{name}: {lacking}", file=sys.stderr)
-        return 69
-    lab = Lab(prefix)
+    doc = doc.replace("@FAULTS@", "\n".join(
+        f"{'Faults:' if not index else '':7} {name:11} {text}" for index, (name, text) in enumerate(known.items()))
+        + f"\n{'':7} {'all':11} each of them (default)\n")
+    options = Options(doc, {"--prefix": prefix, "--fault": "all", "--runs": "1", "--token": str(TOKEN)}, ["--keep", *others])
+    faults, runs, token = options.choices("--fault", known), options.number("--runs", 1, 100), options.number("--token", 100, 99999)
+    keep, other = "--keep" in options.words, next((others[word] for word in reversed(options.words) if word in others), None)
+    require(lacking)
+    lab = Lab(options["--prefix"])
     good = True
     try:
         os.environ.update(HA_LAB_DISK=disk, HA_LAB_DISK_OF=kind.place)

@@ -41,9 +41,6 @@ class Demo:
 
         return wait("a HEALTHY cluster", lambda: self.lab.holders("server") if is_settled() else [], every=0.3)[0]
 
-    def other(self, host: str) -> str:
-        return next(one for one in self.lab.hosts if one != host)
-
     def start(self) -> None:
         step("2  Start three hosts, a client and a simulated PDU for fencing")
         self.lab.up(3, "default")
@@ -98,7 +95,7 @@ class Demo:
 
     def maintenance(self) -> None:
         host = self.active()
-        other = self.other(host)
+        other = self.lab.others(host)[0]
         step(f"7  Drain {host} for maintenance")
         self.show(other, "node", "drain", host, "--reason", "kernel update", "--wait=30s")
         step("8  Explain where the web server runs, and why")

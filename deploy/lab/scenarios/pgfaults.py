@@ -55,8 +55,7 @@ class Breaker:
 
     def mode(self, text):
         """How the power switch behaves from now on."""
-        with open(os.path.join(self.lab.folder, "power.mode"), "w", encoding="utf8") as file:
-            file.write(text)
+        self.lab.write("power.mode", text)
 
     def killed(self, primary, *_):
         self.stack.servers.kill(self.stack.servers.postmaster(primary))

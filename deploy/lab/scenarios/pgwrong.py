@@ -1,7 +1,6 @@
 """Wrong set-ups of a PostgreSQL in the lab: each is told of by `ha check`, and by `ha why` once the cluster has it. Used by
 postgres beside this file."""
 import json
-import os
 
 from labs import LabError, wait
 from drivers.pgstacks import BIN, DATA
@@ -16,9 +15,7 @@ FILES = (
 
 def check(stack, host, text):
     """What `ha check` finds on a host, by code."""
-    path = os.path.join(stack.lab.folder, "wrong.conf")
-    with open(path, "w", encoding="utf8") as file:
-        file.write(text)
+    path = stack.lab.write("wrong.conf", text)
     said = json.loads(stack.ha.ha(host, "check", path, "--json", check=False))
     return {item["code"]: f"{item['message']}; {item.get('fix') or ''}".rstrip("; ") for item in said["diagnostics"]}
 

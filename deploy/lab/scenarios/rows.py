@@ -1,13 +1,11 @@
 """A row of the matrix of virtual routers: a bench with its watch, and what is played on it. Several stand side by side."""
 import os
-import socket
 import string
-import struct
 import sys
-import time
 import traceback
 
-from hosts.vrrplab import Bench, Client, FORK, Inside, Watch, VIP, VRID, deadline, run
+from drivers.wire import arp
+from hosts.vrrplab import Bench, Client, FORK, Watch, VIP, VRID, deadline
 
 HIGH, LOW = 200, 100
 
@@ -96,23 +94,7 @@ class Row:
 
     def answers(self):
         """The hardware addresses that answer one question for the virtual address."""
-        with Inside(self.bench.client):
-            sock = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0806))
-            sock.bind(("eth0", 0))
-        own = sock.getsockname()[4]
-        sock.send(b"\xff" * 6 + own + struct.pack("!HHHBBH", 0x0806, 1, 0x0800, 6, 4, 1) + own
-                  + socket.inet_aton("10.88.0.200") + b"\0" * 6 + socket.inet_aton(VIP))
-        found, end = [], time.monotonic() + 0.4
-        while time.monotonic() < end:
-            sock.settimeout(max(0.01, end - time.monotonic()))
-            try:
-                frame = sock.recv(128)
-            except TimeoutError:
-                break
-            if frame[20:22] == b"\0\2" and frame[28:32] == socket.inet_aton(VIP) and frame[0:6] == own:
-                found.append(frame[22:28].hex(":"))
-        sock.close()
-        return found
+        return arp(self.bench.client, VIP, 0.4)
 
     def theatre(self, start, stop, interval, families=(None,), returns=True):
         """Elect, stop the higher, start it again."""
@@ -129,8 +111,7 @@ class Row:
 
     def leaks(self, host):
         """Frames of a host with the virtual address and its own MAC (F2)."""
-        text = run("ip", "-n", self.bench.ns(host), "link", "show", "eth0")
-        own = text.split("link/ether ")[1].split(" ")[0]
+        own = self.bench.mac(host)
         return [frame for frame in self.watch.wrong if own in (frame[1], frame[2])]
 
 

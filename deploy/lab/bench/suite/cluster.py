@@ -37,9 +37,6 @@ class ClusterTrial(Trial):
                 self._no_cluster(host).touch()
             self.lab.run("power", host[1:], "on")
 
-    def other(self, host: str) -> str:
-        return next(name for name in self.lab.hosts if name != host)
-
     def fail_host(self, event: str, host: str) -> None:
         """The host reboots without its daemons, whose start would take CPU time from the failover on the others."""
         self._no_cluster(host).touch()

@@ -1,11 +1,9 @@
 """Measures the CPU time to form a cluster, and the CPU and memory of an idle one."""
 
-import os
-import re
 import time
-from pathlib import Path
 
 from drivers.pacemaker import Pacemaker
+from hosts.system import cpu_seconds, hosts_cpu_seconds, megabytes
 from labs import LabError, read, wait
 from stacks import STACKS
 
@@ -29,11 +27,9 @@ class CostTrial(ClusterTrial):
         self.boot()
         self.booted_at = time.monotonic()
         wait("a coordinator", self._is_formed, every=0.25)
-        roots = (Path("/sys/fs/cgroup"), Path("/sys/fs/cgroup/unified"))
-        files = [file for root in roots for file in root.glob(f"{self.prefix}-lab-*/cpu.stat")]
-        if not files:
+        if not (cpu_s := hosts_cpu_seconds(self.prefix)):
             raise LabError("the hosts have no cgroups that count their CPU time")
-        return {"cpu_s": sum(int(read(str(file)).split()[1]) for file in files) / 1e6}
+        return {"cpu_s": cpu_s}
 
     def _is_formed(self) -> bool:
         if self.series.is_ours:
@@ -56,20 +52,10 @@ class CostTrial(ClusterTrial):
             time.sleep(max(IDLE_SECONDS, remaining))
         names = (*manager.daemons, "corosync -f")
         pids = {pid for host in hosts for name in names for pid in self.lab.pids(host, name)}
-        before = sum(map(_cpu_seconds, pids))
+        before = sum(cpu_seconds(pid)[0] for pid in pids)
         time.sleep(IDLE_SECONDS)
         return {
-            "cpu_percent": (sum(map(_cpu_seconds, pids)) - before) * 100 / IDLE_SECONDS / len(hosts),
-            "resident_mb": sum(_megabytes(pid, "Rss") for pid in pids) / len(hosts),
-            "proportional_mb": sum(_megabytes(pid, "Pss") for pid in pids) / len(hosts),
+            "cpu_percent": (sum(cpu_seconds(pid)[0] for pid in pids) - before) * 100 / IDLE_SECONDS / len(hosts),
+            "resident_mb": sum(megabytes(pid, "Rss") for pid in pids) / len(hosts),
+            "proportional_mb": sum(megabytes(pid, "Pss") for pid in pids) / len(hosts),
         }
-
-
-def _cpu_seconds(pid: int) -> float:
-    user, system = Path(f"/proc/{pid}/stat").read_text(encoding="utf8").rpartition(") ")[2].split()[11:13]
-    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
-
-
-def _megabytes(pid: int, kind: str) -> float:
-    text = Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="utf8")
-    return sum(map(int, re.findall(rf"(?m)^{kind}:\s+(\d+) kB", text))) / 1024

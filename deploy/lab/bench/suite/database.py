@@ -114,7 +114,7 @@ class DatabaseTrial(ClusterTrial):
         if event == "killed":
             self.stack.servers.kill(self.stack.servers.postmaster(host))
         elif event == "move":
-            self.stack.switch(host, self.other(host))
+            self.stack.switch(host, self.lab.others(host)[0])
         else:
             self.fail_host(event, host)
         # Polling takes CPU time, which would slow down a quick failover.

@@ -61,7 +61,7 @@ class ServiceTrial(ClusterTrial):
             wait("a new server", lambda: set(lab.pids(host, "nginx: master")) - old, every=0.25)
             return
         if event == "move":
-            STACKS[lab.stack](lab).move(self.other(host), self.other(host))
+            STACKS[lab.stack](lab).move(lab.others(host)[0], lab.others(host)[0])
         else:
             self.fail_host(event, host)
         wait("a server on another host", lambda: set(lab.holders("server")) - {host})
