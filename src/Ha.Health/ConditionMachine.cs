@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -12,8 +13,8 @@ internal sealed record ConditionChange(ConditionRecord Record, bool IsOver)
 
     /// <summary>Returns what a committed change says about a condition, or null.</summary>
     public static ConditionChange? Of(CibChange change) =>
-        change is CibChange.SetProperty set && set.Name.StartsWith(ConditionRecord.Prefix, StringComparison.Ordinal)
-        && ConditionRecord.Parse(set.Value ?? set.Seen) is { } record ? new(record, IsOver: set.Value is null) : null;
+        change is CibChange.SetProperty set && RecordKeys.Conditions.Of(set) is { } record
+            ? new(record, IsOver: set.Value is null) : null;
 
     /// <summary>The text of its event and its alert.</summary>
     public string Text => $"{(IsOver ? Resolved : Record.Severity.ToUpperInvariant())}: {Record.Text}";

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy.Live;
 using Ha.Policy.Scheduling;
@@ -29,7 +30,7 @@ public static class FencingFacts
     {
         var configuration = cib.Configuration;
         if (!configuration.Constraints.Any(constraint => constraint is LocationConstraint)
-            && !BooleanText.IsFalse(configuration.Property("symmetric-cluster")))
+            && OptionKeys.SymmetricCluster.Of(configuration))
         {
             return [];
         }
@@ -74,7 +75,7 @@ public static class FencingFacts
     /// <param name="now">Unix time in seconds.</param>
     public static TimeSpan? PriorityDelay(Cib cib, ValueList<string> present, string target, long now)
     {
-        if (cib.Configuration.Property("priority-fencing-delay") is null or "0")
+        if (OptionKeys.PriorityFencingDelay.TextOf(cib.Configuration) is null or "0")
         {
             return null;
         }

@@ -100,7 +100,7 @@ internal sealed class LivenessCheck(SimulatedCluster cluster, Random random, Fun
 
     private void CheckDrain(SimulatedHost host)
     {
-        Propose(new CibChange.SetAttribute(host.Name, "standby", "on", true, ""));
+        Propose(new CibChange.SetAttribute(host.Name, AttributeName.Standby, "on", true, ""));
         ExpectWithin(s_drain, "L8: a drained node does not become empty", () =>
             host.Truth.Running.All(resource => resource == "power") && isServed());
     }

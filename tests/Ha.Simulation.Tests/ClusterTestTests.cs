@@ -6,6 +6,7 @@ using Ha.Api.Views;
 using Ha.Health;
 using Ha.Health.Facts;
 using Ha.Health.Records;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -65,7 +66,7 @@ public sealed class ClusterTestTests
                 cluster.WaitsForOwnFencing = true;
                 cluster.WatchdogDelay = resets ? null : _ => TimeSpan.FromDays(1);
                 cluster.Hosts.ToList().ForEach(host => host.Reports =
-                    [.. host.Reports, new Actors.Reports.ReportSource.Known(WatchdogProof.DriverAttribute, _ => "softdog")]);
+                    [.. host.Reports, new Actors.Reports.ReportSource.Known(AttributeKeys.WatchdogDriver.Name, _ => "softdog")]);
             });
         scene.Apply($"cluster.properties.fencing-watchdog-timeout = 20s\n{more}\n{Services}");
         PublishLevels(scene.Cluster, 0);
@@ -307,7 +308,7 @@ public sealed class ClusterTestTests
         scene.Commit(Decide(scene, request).Procedure!.Store(scene.Cib.Configuration));
         scene.Until(() => Find(scene) is { State: ProcedureStates.Failed });
         Assert.Contains("DEGRADED", Find(scene)!.Error, StringComparison.Ordinal);
-        Assert.Null(scene.Cib.Configuration.Property(TestRun.Option));
+        Assert.Null(scene.Cib.Configuration.Property(RecordKeys.TestRuns.Name));
 
         scene.Commit(new CibChange.SetMeta("power", "target-role", null, ""));
         scene.Commit(Decide(scene, request).Procedure!.Store(scene.Cib.Configuration));
@@ -324,7 +325,7 @@ public sealed class ClusterTestTests
         meanwhile?.Invoke();
         scene.Until(() => Find(scene) is { IsActive: false }, seconds: 3000);
         scene.Stays(() => true, seconds: 1);
-        var run = TestRun.Parse(scene.Cib.Configuration.Property(TestRun.Option))!;
+        var run = TestRun.Parse(scene.Cib.Configuration.Property(RecordKeys.TestRuns.Name))!;
         scene.Stays(() => run.Verdict == TestRun.Failed || before == (scene.Where("web"), scene.Where("mail")), seconds: 1);
         Assert.All(scene.Cib.Configuration.Nodes, node => Assert.Null(node.Attributes.EffectiveValue("standby")));
         return run;
@@ -396,7 +397,7 @@ public sealed class ClusterTestTests
         foreach (var host in cluster.Hosts)
         {
             if (host.View is { IsActive: true } view
-                && Actors.Reports.ReportRules.Pending(view, FeatureLevels.Attribute, $"{FeatureLevels.Current}") is { } level)
+                && Actors.Reports.ReportRules.Pending(view, AttributeKeys.FeatureLevel.Name, $"{FeatureLevels.Current}") is { } level)
             {
                 cluster.Propose(host.Name, $"level-{host.Name}-{round}", level);
             }

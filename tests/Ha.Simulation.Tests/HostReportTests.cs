@@ -1,5 +1,6 @@
 using Ha.Actors.Reports;
 using Ha.Health.Records;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Simulation.Tests;
@@ -39,8 +40,8 @@ public sealed class HostReportTests : IDisposable
     public void The_version_is_never_published_without_the_level()
     {
         Restart([.. NodeBuild.Sources("1.2.3").Reverse()]);
-        _scene.Until(() => Published(NodeVersions.Attribute) == "1.2.3");
-        Assert.Equal($"{FeatureLevels.Current}", Published(FeatureLevels.Attribute));
+        _scene.Until(() => Published(AttributeKeys.Version.Name) == "1.2.3");
+        Assert.Equal($"{FeatureLevels.Current}", Published(AttributeKeys.FeatureLevel.Name));
     }
 
     private string? Published(string name) =>

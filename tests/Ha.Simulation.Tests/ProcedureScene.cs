@@ -5,6 +5,7 @@ using Ha.Api.Replies;
 using Ha.Health;
 using Ha.Health.Facts;
 using Ha.Health.Records;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -104,7 +105,7 @@ internal sealed class ProcedureScene : IDisposable
     private IEnumerable<CibChange?> Reports(SimulatedHost host, ReplicaView view)
     {
         yield return host.Name == _silent ? null
-            : ReportRules.Pending(view, FeatureLevels.Attribute, $"{FeatureLevels.Current}");
+            : ReportRules.Pending(view, AttributeKeys.FeatureLevel.Name, $"{FeatureLevels.Current}");
         if (DatabaseView.Find(view.Cib, "db") is not { } database)
         {
             yield break;

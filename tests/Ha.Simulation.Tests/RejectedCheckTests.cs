@@ -1,5 +1,5 @@
 using Ha.Actors.Readiness;
-using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Simulation.Tests.Services;
 
@@ -130,7 +130,7 @@ public sealed class RejectedCheckTests : IDisposable
     public void A_check_that_has_never_passed_restarts_nothing_after_a_daemons_restart(string before, string after)
     {
         Start().Apply(Recipe + $"resources.app.check {{ remote = false\n{before} }}");
-        _scene.Commit(new CibChange.SetProperty(CheckRecord.Prefix + "app", null, ""));
+        _scene.Commit(new CibChange.SetProperty(RecordKeys.Checks.Name + "app", null, ""));
         _scene.Wait(5);
         _scene.Break(ServiceFault.Errors, "n2");
         _scene.Apply(Recipe + $"resources.app.check {{ remote = false\n{after} }}");

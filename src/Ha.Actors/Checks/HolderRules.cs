@@ -1,4 +1,5 @@
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -98,5 +99,5 @@ internal static class HolderRules
     }
 
     private static string[] ClaimsOn(Cib cib, string self) =>
-        cib.Status.Find(self)?.Attributes.FindFirst(HolderFinding.ClaimsAttribute)?.Value?.Split(' ') ?? [];
+        AttributeKeys.AddressClaims.TextOf(cib.Status.Find(self))?.Split(' ') ?? [];
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents.Vip.Provider;
 using Ha.Resources.Network;
@@ -20,10 +21,10 @@ internal static class HolderSource
 
     /// <summary>Returns the source of this node's <see cref="HolderFinding"/>s.</summary>
     public static ReportSource Of(IHostNetwork network, IServiceProbes probes) =>
-        new ReportSource.Observed(HolderFinding.Attribute, view => Observe(network, probes, view))
+        new ReportSource.Observed(AttributeKeys.HolderFindings.Name, view => Observe(network, probes, view))
         {
             Interval = s_pause,
-            IsNeeded = view => view.IsActive && (ReportRules.Published(view, HolderFinding.Attribute) is not null
+            IsNeeded = view => view.IsActive && (ReportRules.Has(view, AttributeKeys.HolderFindings)
                 || (HolderRules.MayHaveFailure(view.Cib, view.Self)
                     && HolderRules.ToObserve(view.Cib, view.Self).Any())),
         };
@@ -31,10 +32,10 @@ internal static class HolderSource
     /// <summary>Returns the source that looks for duplicates of this node's addresses. The checking nodes keep their
     /// neighbor entries, so their checks pass while new clients reach the other machine.</summary>
     public static ReportSource OfClaims(IHostNetwork network) =>
-        new ReportSource.Observed(HolderFinding.ClaimsAttribute, view => ObserveClaims(network, view))
+        new ReportSource.Observed(AttributeKeys.AddressClaims.Name, view => ObserveClaims(network, view))
         {
             Interval = s_claimInterval,
-            IsNeeded = view => view.IsActive && (ReportRules.Published(view, HolderFinding.ClaimsAttribute) is not null
+            IsNeeded = view => view.IsActive && (ReportRules.Has(view, AttributeKeys.AddressClaims)
                 || ServiceEndpoint.AllOf(view.Cib.Configuration).Count > 0),
         };
 

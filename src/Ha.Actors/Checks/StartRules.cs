@@ -1,5 +1,6 @@
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.Policy;
@@ -143,7 +144,7 @@ internal static class StartRules
 
         var failure = new CibChange.RecordResult(
             self, id, history.Agent, pending with { Status = OperationStatus.Error, ExitCode = OcfExit.Failed },
-            new OperationFailure(!BooleanText.IsFalse(cib.Configuration.Property("start-failure-is-fatal"))),
+            new OperationFailure(OptionKeys.StartFailureIsFatal.Of(cib.Configuration)),
             pending.LastChange);
         var plan = PolicyEngine.Plan(CibChanges.Apply(cib, failure).Cib, pending.LastChange);
         return plan.Resources.Any(one => one.Id == id && one.Targets.Any(ready.Contains))

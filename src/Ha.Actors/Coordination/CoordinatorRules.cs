@@ -99,7 +99,7 @@ public static class CoordinatorRules
     /// <summary>Returns true for the latency-critical changes: operation results, fencing results, moves and drains.
     /// The coordinator plans their consequences while the change is still being written to disk.</summary>
     public static bool IsPlannedAhead(CibChange change) => change is CibChange.RecordResult or CibChange.RecordFencing
-        or CibChange.RequestMove or CibChange.SetAttribute { Name: "standby" };
+        or CibChange.RequestMove or CibChange.SetAttribute { Name: AttributeName.Standby };
 
     /// <summary>Returns true if an operation is likely to start on some node shortly after this change.</summary>
     public static bool LeadsToOperations(CibChange change) => change switch

@@ -4,6 +4,7 @@ using Ha.Actors.Checks;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Apply;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 
@@ -430,7 +431,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
         }
 
         var isFatal = !_view!.Cib.Configuration.Properties.SelectMany(set => set.Values).Any(pair =>
-            pair.Name == "start-failure-is-fatal" && BooleanText.IsFalse(pair.Value));
+            pair.Name == OptionKeys.StartFailureIsFatal.Name && BooleanText.IsFalse(pair.Value));
         result = DeviceMonitorRules.Adapt(intent, result);
         var change = ResultRules.Record(intent, result, _self, isFatal, Now);
         if (_localCib is not null)

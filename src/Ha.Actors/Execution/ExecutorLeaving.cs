@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Ha.Actors.Replication;
 using Ha.Actors.Runtime;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Execution;
@@ -34,11 +35,11 @@ public sealed partial class ExecutorActor
                 break;
             case LeaveStep.AnnounceRestart announce:
                 Propose(new CibChange.SetAttribute(
-                    _self, DaemonGraceReport.Attribute, announce.Report, IsPermanent: false, ""));
+                    _self, AttributeKeys.DaemonGrace.Name, announce.Report, IsPermanent: false, ""));
                 break;
             case LeaveStep.EnterMaintenance:
                 Propose(new CibChange.SetAttribute(
-                    _self, "maintenance", "true", IsPermanent: false,
+                    _self, AttributeName.Maintenance, "true", IsPermanent: false,
                     "set automatically while ha is stopped on this node, so that its unmanaged resources (and those that they depend on) keep running; ends when ha rejoins the cluster"));
                 break;
             case LeaveStep.ProbeAgain again:

@@ -136,7 +136,7 @@ public static class LeaveMachine
         if (managed.Count == 0 && remaining.Count > 0)
         {
             var mayAct = view.IsActive && !isTimeOver
-                && !BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
+                && !cib.Configuration.IsInMaintenance;
             return mayAct && !IsShutdownRequested(view) ? new LeaveStep.RequestShutdown()
                 : mayAct && IsVoteNeeded(view, inputs.Seconds) ? new LeaveStep.Wait()
                 : EndWithUnmanaged(view, Names(remaining), isTimeOver);

@@ -1,6 +1,7 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.InformationBase.Apply;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Fencing;
@@ -67,11 +68,10 @@ public static class LocalStopRules
                 : new NodeState { Name = node.Name, Id = node.Id, IsMember = false, IsProcessUp = false, Join = "down", Expected = "down" })
             .ToValueList();
         var alone = cib with { Status = cib.Status with { Nodes = nodes, HasQuorum = false, Moves = [] } };
-        if (alone.Configuration.Property("no-quorum-policy") is { } policy
-            && policy is not ("stop" or "freeze" or "ignore" or "demote"))
+        if (alone.Configuration.NoQuorumPolicy is not ("stop" or "freeze" or "ignore" or "demote"))
         {
             // Fencing would need a request to other nodes, which are unreachable. Stopping needs no other node.
-            alone = CibChanges.Apply(alone, new CibChange.SetProperty("no-quorum-policy", "stop", "")).Cib;
+            alone = CibChanges.Apply(alone, new CibChange.SetProperty(OptionKeys.NoQuorumPolicy.Name, "stop", "")).Cib;
         }
 
         // Disable clone notifications: other instances cannot receive them, and a stop must not wait for them.
@@ -85,8 +85,8 @@ public static class LocalStopRules
 
     /// <summary>Returns a private CIB in which every resource must stop, regardless of no-quorum-policy.</summary>
     public static Cib WithAllStopping(Cib localCib) =>
-        BooleanText.IsTrue(localCib.Configuration.Property("stop-all-resources"))
-            ? localCib : CibChanges.Apply(localCib, new CibChange.SetProperty("stop-all-resources", "true", "")).Cib;
+        localCib.Configuration.StopsAllResources
+            ? localCib : CibChanges.Apply(localCib, new CibChange.SetProperty(OptionKeys.StopAllResources.Name, "true", "")).Cib;
 
     /// <summary>Returns intents for the stop and demote operations that are ready on this node, and never for any other
     /// operation. The agents get the clone's <c>notify</c> as it is in <paramref name="configured"/>, because DRBD's
@@ -139,7 +139,7 @@ public static class LocalStopRules
         agent is { Class: "ha", Type: "virtual-router" }
         && (parameters.GetValueOrDefault("class") ?? "free") is "free" or ""
         && (parameters.GetValueOrDefault("without_quorum") ?? "keep") is "keep" or ""
-        && !BooleanText.IsTrue(localCib.Configuration.Property("stop-all-resources"));
+        && !localCib.Configuration.StopsAllResources;
 
     /// <summary>Returns true if other nodes may start this node's resources without fencing it: fencing is disabled and
     /// a host is unreachable. If all hosts are reachable, only a daemon is missing, as during an upgrade, and there is
@@ -203,7 +203,7 @@ public static class LocalStopRules
     // With no-quorum-policy = fence, the administrator has asked for the fastest reaction.
     private static bool MayWaitForQuorum(ReplicaView view, TimeSpan waited) =>
         waited <= s_quorumLossLimit + view.DetectionTime
-        && view.Cib.Configuration.Property("no-quorum-policy") is not ("fence" or "suicide")
+        && view.Cib.Configuration.NoQuorumPolicy is not ("fence" or "suicide")
         && IsProtectedByFencing(view);
 
     /// <summary>Returns true if no other node can start this node's resources before this host has been powered off or
@@ -322,7 +322,7 @@ public static class LocalStopRules
 
     /// <summary>Returns true unless no-quorum-policy is ignore or freeze.</summary>
     public static bool MustStop(Cib cib) =>
-        cib.Configuration.Property("no-quorum-policy") is not ("ignore" or "freeze");
+        cib.Configuration.NoQuorumPolicy is not ("ignore" or "freeze");
 
     private static ValueList<ResourceHistory> WithoutPending(ValueList<ResourceHistory> history) =>
         history

@@ -1,6 +1,7 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
@@ -87,10 +88,9 @@ public static class FenceRaceRules
     private static TimeSpan Turn(ReplicaView view, string target)
     {
         var (shared, configuration) = (view with { UnloggedFencing = [] }, view.Cib.Configuration);
-        HoconUnits.TryDuration(configuration.Property("priority-fencing-delay") ?? "0", "s", out var configured);
         return ((string[])[view.Self, target])
             .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node))
-            .Append(configured).Max();
+            .Append(OptionKeys.PriorityFencingDelay.Of(configuration)).Max();
     }
 
     // A target whose host is still connected is not in a partition. With packet loss, a host can answer while its

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Resources.Fencing;
@@ -63,7 +64,8 @@ public static class FencingNodes
             return null;
         }
 
-        if (int.TryParse(cib.Configuration.Property("fencing-max-attempts"), out var maxAttempts) && maxAttempts > 0 && rounds >= maxAttempts)
+        if (int.TryParse(cib.Configuration.Property(OptionKeys.FencingMaxAttempts.Name), out var maxAttempts)
+            && maxAttempts > 0 && rounds >= maxAttempts)
         {
             // The configured fencing-max-attempts is reached, so wait for cluster-recheck-interval. Without that
             // option, fencing is retried every minute.
@@ -76,8 +78,8 @@ public static class FencingNodes
     }
 
     private static TimeSpan RecheckInterval(Configuration configuration) =>
-        HoconUnits.TryDuration(configuration.Property("cluster-recheck-interval") ?? "", "s", out var interval).Length == 0
-            && interval > TimeSpan.Zero ? interval : TimeSpan.FromMinutes(15);
+        OptionKeys.ClusterRecheckInterval.Of(configuration) is { Ticks: > 0 } interval
+            ? interval : OptionKeys.ClusterRecheckInterval.Default;
 
     // Returns the target's latest consecutive fencing failures, newest first.
     private static List<FencingRecord> Failures(Cib cib, string target) =>

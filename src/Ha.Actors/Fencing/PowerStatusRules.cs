@@ -99,7 +99,7 @@ public static class PowerStatusRules
     {
         var configuration = view.Cib.Configuration;
         if (view.DetectionTime < s_shortestDetection || view.Cib.Status.Find(target) is { Expected: "down" }
-            || BooleanText.IsTrue(configuration.Property("maintenance-mode")))
+            || configuration.IsInMaintenance)
         {
             return false;
         }

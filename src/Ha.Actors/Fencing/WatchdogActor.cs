@@ -226,7 +226,7 @@ public sealed class WatchdogActor(IActorRef replica, NodePorts ports, NodeWatchd
             && sinceActive < watchdog.Feeder.Timeout;
         var view = new WatchdogView(
             _view is { IsActive: true } || isForming || MayKeepRunning(), MayRunResources(promise),
-            _view?.Cib.Configuration.Property("no-quorum-policy"), sinceActive)
+            _view?.Cib.Configuration.NoQuorumPolicy, sinceActive)
         {
             Promise = promise,
             SinceContact = _lastContactAt is { } at ? Context.Now - at : TimeSpan.MaxValue / 2,

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Membership;
@@ -9,17 +10,11 @@ namespace Ha.Actors.Membership;
 /// Later keys enter the list only through a join token.</remarks>
 public static class NodeKeyRules
 {
-    /// <summary>The transient node attribute with a node's public key, until the conversion.</summary>
-    public const string Attribute = "#ha-node-key";
-
-    /// <summary>The transient attribute of a node on which a key rotation has left two cluster keys.</summary>
-    public const string RotationAttribute = "#key-rotation-unfinished";
-
     /// <summary>Returns the change that publishes this node's key, or null if none is due.</summary>
     public static CibChange? Announcement(Cib cib, MemberList? list, string self, string key) =>
         key.Length > 0 && list is { HasKeys: false } && cib.Status.Find(self) is { IsProcessUp: true, Join: "member" }
         && PublishedBy(cib, self) != key
-            ? new CibChange.SetAttribute(self, Attribute, key, IsPermanent: false, "") : null;
+            ? new CibChange.SetAttribute(self, AttributeKeys.NodeKey.Name, key, IsPermanent: false, "") : null;
 
     /// <summary>Returns the members whose keys the conversion still needs.</summary>
     public static List<string> Awaited(Cib cib, MemberList list) => list.HasKeys
@@ -53,5 +48,5 @@ public static class NodeKeyRules
     }
 
     private static string PublishedBy(Cib cib, string node) =>
-        cib.Status.Find(node) is { IsProcessUp: true } state ? state.Attributes.FindFirst(Attribute)?.Value ?? "" : "";
+        cib.Status.Find(node) is { IsProcessUp: true } state ? AttributeKeys.NodeKey.TextOf(state) ?? "" : "";
 }

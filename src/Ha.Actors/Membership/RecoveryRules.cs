@@ -89,10 +89,11 @@ public static class RecoveryRules
         cib = CibChanges.Apply(cib, members.Replacing(cib.Configuration, "")).Cib;
 
         // A drain or a node's maintenance mode was meant for a host that no longer exists.
-        cib = members.Members.SelectMany(_ => (string[])["standby", "maintenance"], (member, name) =>
+        string[] modes = [AttributeName.Standby, AttributeName.Maintenance];
+        cib = members.Members.SelectMany(_ => modes, (member, name) =>
                 new CibChange.SetAttribute(member.Name, name, null, IsPermanent: true, ""))
             .Aggregate(cib, (state, change) => CibChanges.Apply(state, change).Cib);
-        cib = CibChanges.Apply(cib, new CibChange.SetProperty("maintenance-mode", "true", "")).Cib;
+        cib = CibChanges.Apply(cib, new CibChange.SetProperty(MaintenanceRules.Option, "true", "")).Cib;
         return (NewLog(empty, cib, clusterId, person), members);
     }
 

@@ -1,4 +1,5 @@
 using Ha.Actors.Execution;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -7,10 +8,7 @@ namespace Ha.Actors.Membership;
 /// <summary>Decides whether the whole cluster may be stopped, and whether a node may leave it.</summary>
 public static class ShutdownRules
 {
-    /// <summary>The cluster option that stops all resources.</summary>
-    public const string StopAllOption = "stop-all-resources";
-
-    /// <summary>The spelling of true that marks <see cref="StopAllOption"/> as set by <c>ha cluster stop</c>.</summary>
+    /// <summary>The spelling of true that marks stop-all-resources as set by <c>ha cluster stop</c>.</summary>
     public const string ClusterStopValue = "on";
 
     /// <summary>The transient node attribute with which <c>ha cluster leave</c> announces itself.</summary>
@@ -23,7 +21,8 @@ public static class ShutdownRules
         .Select(node => node.Name);
 
     /// <summary>True if <c>ha cluster stop</c> is stopping the resources, or was interrupted while it did.</summary>
-    public static bool IsClusterStopping(Cib cib) => cib.Configuration.Property(StopAllOption) == ClusterStopValue;
+    public static bool IsClusterStopping(Cib cib) =>
+        OptionKeys.StopAllResources.TextOf(cib.Configuration) == ClusterStopValue;
 
     /// <summary>Returns why the cluster cannot be stopped; empty if it can.</summary>
     /// <param name="cib">The committed state.</param>

@@ -1,6 +1,6 @@
-using Ha.Actors.Reports;
+using Ha.Actors.Execution;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Actors.Membership;
@@ -8,18 +8,19 @@ namespace Ha.Actors.Membership;
 /// <summary>Decides whether a node may become a witness, and what a witness may change.</summary>
 public static class WitnessRules
 {
-    /// <summary>The attribute with which a witness asks for its turn in <c>ha node patch</c>.</summary>
-    public const string PatchRequestAttribute = "#patch-request";
-
     /// <summary>Returns true if a restricted witness may propose the change.</summary>
     public static bool MayPropose(string witness, CibChange change) => change switch
     {
         CibChange.ReportNode report => report.Node == witness,
         CibChange.LeaveNode leave => leave.Node == witness,
         CibChange.SetAttribute { IsPermanent: false } set =>
-            set.Node == witness && (set.Value is null || NodeRecords.IsWritableByWitness(set.Name)),
+            set.Node == witness && (set.Value is null || MayWrite(set.Name)),
         _ => false,
     };
+
+    // Two of these attributes are public, and no records.
+    private static bool MayWrite(string name) => name is LeaveMachine.Attribute or AttributeName.Maintenance
+        || AttributeKeys.Kinds.Any(kind => kind.IsWritableByWitness && kind.Pattern == name);
 
     /// <summary>Returns the error for any other change or request from a witness, without a final period.</summary>
     public static string NotPermitted(string witness) =>

@@ -5,6 +5,7 @@ using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.Resources.Readiness;
@@ -99,7 +100,8 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
                     Forget(cleanup.ResourceId is { } id ? ServiceSet.Of(configuration, id)?.Needs
                         ?? [] : _primitives.Keys);
                     break;
-                case CibChange.SetAttribute { Name: RemoteChecks.Attribute or HolderFinding.Attribute }:
+                case CibChange.SetAttribute set
+                    when set.Name == AttributeKeys.RemoteChecks.Name || set.Name == AttributeKeys.HolderFindings.Name:
                     Request(ServiceEndpoint.AllOf(configuration).Values.Select(one => one.AddressResource));
                     break;
                 case CibChange.ReportNode report when report.Node == _view.Self:

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -28,7 +29,7 @@ internal static class ClaimRules
 {
     /// <summary>True if a fencing is not enough to form an epoch.</summary>
     public static bool IsNeeded(ReplicaState state) =>
-        state.Log.Cib.Configuration.Property(StoreInUse.Option) is not null || IsChanging(state);
+        state.Log.Cib.Configuration.Property(RecordKeys.WitnessStore.Name) is not null || IsChanging(state);
 
     /// <summary>Returns the entries of a fence basis that make up for a missing vote.</summary>
     public static ValueList<BasisEntry> EffectiveBasis(ReplicaState state, ValueList<BasisEntry> basis)
@@ -89,5 +90,5 @@ internal static class ClaimRules
     private static bool IsChanging(ReplicaState state) => state.Log.Entries
         .Skip((int)(state.Log.CommitIndex - state.Log.SnapshotIndex))
         .Any(entry => entry.TryRead(out var change, out _)
-            && change is CibChange.SetProperty { Name: StoreInUse.Option });
+            && change is CibChange.SetProperty set && set.Name == RecordKeys.WitnessStore.Name);
 }

@@ -330,7 +330,8 @@ internal static class CommitMachine
     }
 
     private static bool MayChangeMaintenance(CibChange change) => change is CibChange.SetConfiguration
-        or CibChange.SetProperty { Name: "maintenance-mode" } or CibChange.SetAttribute { Name: "maintenance" }
+        or CibChange.SetProperty { Name: MaintenanceRules.Option }
+        or CibChange.SetAttribute { Name: AttributeName.Maintenance }
         or CibChange.SetMeta { Name: "maintenance" or "is-managed" };
 
     // The commit index normally reaches the disk with the next entry. A daemon that restarts without quorum before then

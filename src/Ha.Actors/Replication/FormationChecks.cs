@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Replication;
@@ -88,7 +89,7 @@ internal static class FormationChecks
         return cib.Status.Fencing.Any(record => record.Target == node && record.State == FencingState.Pending) ? ""
             : !cib.Configuration.IsFencingEnabled ? "fencing is disabled"
             : Witnesses.Contains(cib.Configuration, node) ? $"{node} is a witness (a node that only votes and runs no resources)"
-            : (BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode")) && (isHostUp || !state.IsResuming))
+            : (cib.Configuration.IsInMaintenance && (isHostUp || !state.IsResuming))
                 || (isHostUp && MaintenanceRules.IsNodeInMaintenance(cib, node))
                 ? $"maintenance mode is on{(isHostUp ? "" : $" ('ha resume' ends it, and fences {node})")}"
             : isHostUp && RunsOnlyUnmanaged(cib, node) ? $"the cluster must not stop the resources on {node}, which are all unmanaged" : "";
@@ -101,9 +102,7 @@ internal static class FormationChecks
     // Returns how long the first epoch after a full cluster restart waits for missing nodes. Administrators raise
     // dc-deadtime so that hosts that boot slowly are not fenced.
     public static TimeSpan ColdTimeoutOf(StepContext step, ReplicaState state) =>
-        state.Log.Cib.Configuration.Property("dc-deadtime") is { } text
-        && HoconUnits.TryDuration(text, "s", out var time).Length == 0
-            ? time : step.Config.ColdTimeout;
+        HoconUnits.Duration(OptionKeys.DcDeadtime.TextOf(state.Log.Cib.Configuration), "s") ?? step.Config.ColdTimeout;
 
     /// <summary>Returns the number of the epoch to propose, which is above all that the participants have
     /// promised.</summary>

@@ -48,7 +48,7 @@ internal static class UnfencedPairRules
 
         // The peer may know that a change in this log is committed.
         var latest = CommitMachine.CibWithUncommitted(state).Configuration;
-        return UnfencedPair.IsOn(latest) && !BooleanText.IsTrue(latest.Property("maintenance-mode"))
+        return UnfencedPair.IsOn(latest) && !latest.IsInMaintenance
             && VoteChecks.Missing(state, [self], state.Log.Meta.FenceBasis) is [var peer] ? peer : null;
     }
 
@@ -93,7 +93,7 @@ internal static class UnfencedPairRules
             PropertyCatalog.Cluster.Any(known => known.Name == set.Name),
         CibChange.SetProperty set => Acknowledgment.Of(set) is null,
         CibChange.SetAttribute { IsPermanent: true } set =>
-            set.Reason != CibChange.AgentReason || set.Name is "standby" or "maintenance",
+            set.Reason != CibChange.AgentReason || set.Name is AttributeName.Standby or AttributeName.Maintenance,
         CibChange.SetMeta or CibChange.SetTicket => true,
         _ => false,
     };

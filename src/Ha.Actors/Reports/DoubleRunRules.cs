@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -26,8 +27,9 @@ internal static class DoubleRunRules
     public static ReportSource Source()
     {
         TimeAlone? known = null;
-        return new ReportSource.Known(DoubleRun.Attribute, view =>
-            (known = Next(known, view)) is { Report: { Resources: [_, ..] } report } ? report.ToText() : null);
+        return new ReportSource.Known(AttributeKeys.DoubleRun.Name, view =>
+            (known = Next(known, view)) is { Report: { Resources: [_, ..] } report }
+                ? AttributeKeys.DoubleRun.Format(report) : null);
     }
 
     /// <summary>Returns what is known after a commit.</summary>

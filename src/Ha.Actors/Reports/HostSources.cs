@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Reports;
@@ -15,14 +15,14 @@ public static class HostSources
 
     /// <summary>Follows the failure detection time, which the scheduler does not know. The executor replaces the report
     /// when it announces a restart.</summary>
-    public static ReportSource Grace { get; } = new ReportSource.Known(DaemonGraceReport.Attribute, view =>
+    public static ReportSource Grace { get; } = new ReportSource.Known(AttributeKeys.DaemonGrace.Name, view =>
         DaemonGraceReport.IsRestarting(view.Cib.Status.Find(view.Self))
-            ? ReportRules.Published(view, DaemonGraceReport.Attribute)
+            ? ReportRules.Published(view, AttributeKeys.DaemonGrace.Name)
             : DaemonGraceReport.TextOf(EngineTiming.DaemonGrace(view.DetectionTime), isRestart: false));
 
     /// <summary>The peers to which a link is down. The interval dampens a link that flaps.</summary>
     public static ReportSource Links { get; } =
-        new ReportSource.Observed(LinkReport.Attribute, view => Task.FromResult(LinkReport.ValueOf(
+        new ReportSource.Observed(AttributeKeys.LinkDown.Name, view => Task.FromResult(LinkReport.ValueOf(
             from problem in view.PeerProblems
             where problem.Kind is PeerProblemKind.LinkDown or PeerProblemKind.PortClosed or PeerProblemKind.LeftOut
             select problem.Node)))
@@ -31,7 +31,7 @@ public static class HostSources
         };
 
     /// <summary>The peers to which the network loses packets.</summary>
-    public static ReportSource PacketLoss { get; } = new ReportSource.Known(PacketLossReport.Attribute, view =>
+    public static ReportSource PacketLoss { get; } = new ReportSource.Known(AttributeKeys.PacketLoss.Name, view =>
         LinkReport.ValueOf(
             view.PeerProblems.Where(one => one.Kind == PeerProblemKind.PacketLoss).Select(one => one.Node)));
 
@@ -40,11 +40,11 @@ public static class HostSources
     {
         async Task<string?> Observe(ReplicaView view)
         {
-            var isReported = ReportRules.Published(view, DiskReport.Attribute) is not null;
+            var isReported = ReportRules.Has(view, AttributeKeys.DiskFull);
             return DiskReport.IsFull(await freeBytes(), isReported) ? directory : null;
         }
 
-        return new ReportSource.Observed(DiskReport.Attribute, Observe)
+        return new ReportSource.Observed(AttributeKeys.DiskFull.Name, Observe)
         {
             Interval = s_interval,
             Describe = full => full is null ? $"The file system that holds {directory} has free space again."
@@ -72,10 +72,10 @@ public static class HostSources
             }
         }
 
-        return new ReportSource.Observed(SbdReport.Attribute, Observe)
+        return new ReportSource.Observed(AttributeKeys.SbdProblem.Name, Observe)
         {
             Interval = s_sbdInterval,
-            IsNeeded = view => DevicesOf(view).Length > 0 || ReportRules.Published(view, SbdReport.Attribute) != null,
+            IsNeeded = view => DevicesOf(view).Length > 0 || ReportRules.Has(view, AttributeKeys.SbdProblem),
             Describe = problem => problem is null
                 ? "The sbd daemon no longer prevents fence_sbd from fencing this node. This node can start resources again."
                 : $"This node starts no resources, because fence_sbd would be unable to fence it: {problem}. Run 'ha check' on this node.",

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Reports;
 

@@ -1,5 +1,6 @@
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Actors.Reports;
@@ -10,6 +11,9 @@ public static class ReportRules
     /// <summary>Returns the committed value of one of this node's transient attributes, or null.</summary>
     public static string? Published(ReplicaView view, string name) =>
         view.Cib.Status.Find(view.Self)?.Attributes.FindFirst(name)?.Value;
+
+    /// <summary>True if this node has published an attribute.</summary>
+    public static bool Has(ReplicaView view, AttributeKey key) => Published(view, key.Name) is not null;
 
     /// <summary>Returns the change that is due for a source, or null.</summary>
     /// <param name="observed">The last observation of each source that has had one.</param>

@@ -1,5 +1,6 @@
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Network;
@@ -25,7 +26,7 @@ internal static class ThirdParties
     public static ReportSource Source(IHostNetwork network)
     {
         var search = new Search();
-        return new ReportSource.Observed(ThirdPartyReport.Attribute, view => Observe(network, view, search))
+        return new ReportSource.Observed(AttributeKeys.ThirdParties.Name, view => Observe(network, view, search))
         {
             Interval = s_interval,
             PauseAfter = _ => search.IsOn ? s_searchInterval : search.HasLoss ? s_lossInterval : null,
@@ -72,7 +73,7 @@ internal static class ThirdParties
         search.IsOn = report.Known is [] && ThirdPartiesOption.Of(view.Cib.Configuration) is null;
         (search.Asked, search.Rounds) = (candidates, isRepeat ? search.Rounds : 0);
         report = await WithClients(network, view, report, search);
-        return (await WithBurst(network, view, report, search)).ToText();
+        return AttributeKeys.ThirdParties.Format(await WithBurst(network, view, report, search));
     }
 
     // A firewall may drop only the pings. If the gateway is silent for all nodes, their reports agree by the second

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 using Ha.Policy;
 
 namespace Ha.Actors.Transition;
@@ -85,8 +85,9 @@ public sealed record RunningTransition
 
             // Agents store their own data in cluster properties. CanContinue compares the options that matter.
             CibChange.SetProperty or CibChange.CheckDigest
-                or CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute or RemoteChecks.Attribute }
-                or CibChange.SetAttribute { Name: ThirdPartyReport.Attribute or HolderFinding.Attribute } => next,
+                or CibChange.SetAttribute { Name: CibChange.AlertCursorAttribute } => next,
+            CibChange.SetAttribute { Name: var name } when name == AttributeKeys.RemoteChecks.Name
+                || name == AttributeKeys.ThirdParties.Name || name == AttributeKeys.HolderFindings.Name => next,
             _ when Expected.Contains(change) => next with { Expected = Expected.Remove(change) },
             _ => next.Abort(),
         };

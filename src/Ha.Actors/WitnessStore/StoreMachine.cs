@@ -1,6 +1,7 @@
 using Ha.Actors.Fencing;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -143,7 +144,7 @@ internal static class StoreMachine
         if (TargetOf(view) is not { } target)
         {
             return view.IsActive && StoreInUse.Of(configuration) is not null ? StoreInUse.Remove(configuration)
-                : ReportRules.Pending(view, StoreReport.Attribute, null);
+                : ReportRules.Pending(view, AttributeKeys.WitnessStore.Name, null);
         }
 
         if (target.Task == RecordTask.Widen && MustEndUse(state, target, configuration))
@@ -159,11 +160,11 @@ internal static class StoreMachine
         if (last.Problem.Length > 0)
         {
             return HasFailedFor(state, s_reportAfter)
-                ? ReportRules.Pending(view, StoreReport.Attribute, last.Problem) : null;
+                ? ReportRules.Pending(view, AttributeKeys.WitnessStore.Name, last.Problem) : null;
         }
 
         return last.Target != target ? null : last.Created?.Store()
-            ?? ReportRules.Pending(view, StoreReport.Attribute, StoreReport.Pass(target.Epoch.Number));
+            ?? ReportRules.Pending(view, AttributeKeys.WitnessStore.Name, StoreReport.Pass(target.Epoch.Number));
     }
 
     /// <summary>Returns true if the peer may be claiming the record at the same moment.</summary>

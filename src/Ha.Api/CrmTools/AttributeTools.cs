@@ -129,11 +129,11 @@ internal static class AttributeTools
         var node = NodeOf(context, options["node"] ?? options["uname"] ?? options["node-uname"]);
         if (options.Has("query") || options.Has("get-value") || !IsChange(options))
         {
-            var value = Value(context.Cib, node, "standby") ?? "off";
+            var value = Value(context.Cib, node, AttributeName.Standby) ?? "off";
             return new ToolOutcome.Print(IsQuiet(options) ? value : $"scope=nodes  name=standby value={value}");
         }
 
-        return OnNode(options, context, node, "standby", options["lifetime"] is not "reboot", isQuiet: true);
+        return OnNode(options, context, node, AttributeName.Standby, options["lifetime"] is not "reboot", isQuiet: true);
     }
 
     /// <summary>Implements crm_failcount. A query returns the sum over all operations of the resource, and a delete

@@ -68,7 +68,7 @@ internal static class AdviceRules
             ? $"No other node can run {string.Join(", ", stopped)}, so draining the node (putting it in standby) causes an outage. " : "";
         warning += PreviewView.QuorumLoss(cib, change) is { } loss ? $"{loss} " : "";
         warning += TrafficWarnings.Of(cib, change);
-        return warning + (change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? ""
+        return warning + (change is not CibChange.SetAttribute { Name: AttributeName.Standby, Value: not null } drain ? ""
             : string.Concat(DatabaseView.BlockedWithout(cib, drain.Node).Select(database =>
                 $"Writes to {database} will be blocked while {drain.Node} is drained (in standby), because too few replicas remain. ")));
     }

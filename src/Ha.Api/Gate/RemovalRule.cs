@@ -1,4 +1,5 @@
 using Ha.Api.Replies;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Gate;
@@ -10,7 +11,7 @@ internal static class RemovalRule
     public const string Code = "removal";
 
     // If it is false, only protected resources need a name. It holds for a new configuration that lacks it.
-    private const string Option = "confirm-removals";
+    private static readonly OptionKey<bool> s_option = OptionKeys.ConfirmRemovals;
 
     public static IEnumerable<FindingReply> Of(GateInput input)
     {
@@ -33,7 +34,7 @@ internal static class RemovalRule
         }
 
         if (removed[false].ToList() is [_, ..] others && !input.Consents.NamesRemovals
-            && !BooleanText.IsFalse(next.Property(Option) ?? present.Property(Option)))
+            && s_option.Parse(s_option.TextOf(next) ?? s_option.TextOf(present)))
         {
             yield return Finding(Code, "", others) with { Asks = true };
         }

@@ -2,6 +2,7 @@ using Ha.Actors.Execution;
 using Ha.Actors.Membership;
 using Ha.Health;
 using Ha.Health.Facts;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -155,15 +156,14 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     private static List<string> Remaining(Cib cib, Procedure procedure) =>
         [.. Present(cib).Where(node => procedure.Words(Daemons).Contains(DaemonOf(cib, node)))];
 
-    private static bool IsAllStopped(Cib cib) =>
-        BooleanText.IsTrue(cib.Configuration.Property(ShutdownRules.StopAllOption));
+    private static bool IsAllStopped(Cib cib) => cib.Configuration.StopsAllResources;
 
     // An option that the administrator has set stays.
     private static CibChange[] RemoveOption(Cib cib, Procedure procedure) =>
         ShutdownRules.IsClusterStopping(cib) ? [SetOption(null, procedure)] : [];
 
     private static CibChange.SetProperty SetOption(string? value, Procedure procedure) =>
-        new(ShutdownRules.StopAllOption, value, procedure.Key);
+        new(OptionKeys.StopAllResources.Name, value, procedure.Key);
 
     private static CibChange.SetAttribute SetMark(string node, string? value) =>
         new(node, LeaveMachine.Attribute, value, IsPermanent: false, "");

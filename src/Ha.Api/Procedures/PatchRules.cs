@@ -71,7 +71,7 @@ internal static class PatchRules
 
     /// <summary>Returns the change that drains or undrains a node.</summary>
     public static CibChange Drain(string node, bool isOn) =>
-        new CibChange.SetAttribute(node, "standby", isOn ? "on" : null, IsPermanent: true, "ha node patch");
+        new CibChange.SetAttribute(node, AttributeName.Standby, isOn ? "on" : null, IsPermanent: true, "ha node patch");
 
     /// <summary>Returns this daemon's next step, or null if there is none.</summary>
     /// <param name="input">This node's state.</param>
@@ -96,7 +96,7 @@ internal static class PatchRules
 
         var isDrained = cib.Configuration.Nodes.Any(node => node.Name == held.Node
             && node.Attributes.Any(set => set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
-                && set.Values.Any(pair => pair.Name == "standby")));
+                && set.Values.Any(pair => pair.Name == AttributeName.Standby)));
         var isResponsible = held.IsOfWitness ? ProcedureRules.IsDriver(view) : held.Node == view.Self;
         return !isResponsible ? null : held.Phase switch
         {

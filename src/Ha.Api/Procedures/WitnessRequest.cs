@@ -1,6 +1,6 @@
 using System.Globalization;
-using Ha.Actors.Membership;
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Api.Procedures;
@@ -49,7 +49,7 @@ internal sealed record WitnessRequest(string Action, string Id, string Boot)
 
     /// <summary>Returns the change that removes a node's request.</summary>
     public static CibChange.SetAttribute Remove(string node) =>
-        new(node, WitnessRules.PatchRequestAttribute, null, IsPermanent: false, "");
+        new(node, AttributeKeys.PatchRequest.Name, null, IsPermanent: false, "");
 
     /// <summary>Returns the change that publishes this request, as "ACTION ID BOOT TIMEOUT REBOOT CLIENT
     /// TEXT".</summary>
@@ -60,7 +60,7 @@ internal sealed record WitnessRequest(string Action, string Id, string Boot)
     };
 
     private static string? TextOf(NodeState? state) =>
-        state?.Attributes.FindFirst(WitnessRules.PatchRequestAttribute)?.Value;
+        AttributeKeys.PatchRequest.TextOf(state);
 
     private static string Word(string value) => value.Length > 0 ? value : Empty;
 

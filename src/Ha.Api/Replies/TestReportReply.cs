@@ -1,4 +1,5 @@
 using Ha.Api.Procedures.ClusterTests;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -41,7 +42,7 @@ internal sealed record TestReportReply(
     {
         var run = Procedure.Working(cib.Configuration).Where(one => one.Kind == ProcedureNames.ClusterTest)
                 .Select(one => new TestState(one).Progress).FirstOrDefault(one => one.HasOutages == hasOutages)
-            ?? TestRun.Parse(cib.Configuration.Property(hasOutages ? TestRun.Option : TestRun.OptionWithoutOutages));
+            ?? RecordKeys.TestRuns.Of(cib.Configuration, TestRun.SuffixOf(hasOutages));
         string DateOf(long at) => ReplyTime.Of(ClockCorrection.DateOf(cib, at));
         return run is null ? null : new(
             run.Verdict, run.HasOutages, run.StartedBy, DateOf(run.StartedAt),

@@ -13,8 +13,8 @@ internal static class ChangeText
     /// <param name="change">The change.</param>
     /// <param name="revision">The revision after the change.</param>
     public static string Of(Configuration before, CibChange change, long revision) => Sentence(before, change, revision)
-        + (BooleanText.IsTrue(before.Property("maintenance-mode")) && change is CibChange.RequestMove
-            or CibChange.SetMeta { Name: "target-role" } or CibChange.SetAttribute { Name: "standby" }
+        + (before.IsInMaintenance && change is CibChange.RequestMove
+            or CibChange.SetMeta { Name: "target-role" } or CibChange.SetAttribute { Name: AttributeName.Standby }
             ? " However, the cluster is in maintenance mode, so nothing is started, stopped or moved until maintenance mode ends." : "");
 
     private static string Sentence(Configuration before, CibChange change, long revision) => change switch
@@ -25,7 +25,7 @@ internal static class ChangeText
             move.ToNode is null ? $"Moving {id} to another node." : $"Moving {id} to {move.ToNode}.",
         CibChange.SetMeta set => Of(set),
         CibChange.SetAttribute set => Of(set),
-        CibChange.SetProperty { Name: "maintenance-mode" } set => Maintenance("The cluster", set.Value),
+        CibChange.SetProperty { Name: MaintenanceRules.Option } set => Maintenance("The cluster", set.Value),
         CibChange.SetProperty set when Acknowledgment.Of(set) is { Key: var key } => set.Value is null
             ? $"{key} is no longer acknowledged." : $"Acknowledged {key}. It stays in the status until it ends, and blocks nothing.",
         CibChange.SetProperty { Name: ClockCorrection.Option, Value: not null } => "The cluster clock has been set.",
@@ -65,9 +65,9 @@ internal static class ChangeText
 
     private static string Of(CibChange.SetAttribute set) => set switch
     {
-        { Name: "standby" } =>
+        { Name: AttributeName.Standby } =>
             BooleanText.Parse(set.Value) is true ? $"Node {set.Node} is draining." : $"Node {set.Node} can run resources again.",
-        { Name: "maintenance" } => Maintenance($"Node {set.Node}", set.Value),
+        { Name: AttributeName.Maintenance } => Maintenance($"Node {set.Node}", set.Value),
         { Name: "db-no-promote", Value: null or "true" } => Exclusion(set, "promotion"),
         { Name: "db-no-sync", Value: null or "true" } => Exclusion(set, "synchronous replication"),
         { Name: "db-no-reads", Value: null or "true" } => Exclusion(set, "serving reads"),

@@ -19,9 +19,9 @@ internal static class FeasibilityView
             CibChange.SetMeta => ResumeView.WhyStillUnmanaged(cib, change) ?? WhyStillManaged(cib, change),
             CibChange.RequestMove move =>
                 WhyNotPromoted(cib, move) ?? WhyMovedBack(cib, move, now) ?? WhyLeftDown(cib, move, now),
-            CibChange.SetAttribute { Name: "standby" } undrain when !BooleanText.IsTrue(undrain.Value) =>
+            CibChange.SetAttribute { Name: AttributeName.Standby } undrain when !BooleanText.IsTrue(undrain.Value) =>
                 WhyStillStandby(cib, undrain.Node, now),
-            CibChange.SetAttribute { Name: "standby" } drain => DatabaseView.All(cib)
+            CibChange.SetAttribute { Name: AttributeName.Standby } drain => DatabaseView.All(cib)
                 .Select(database => database.Primary == drain.Node && database.WhyLagging() is { } why
                     ? $"Draining {drain.Node} needs a switchover of {database.Id}, but {why}" : null)
                 .FirstOrDefault(why => why is not null),
@@ -60,7 +60,7 @@ internal static class FeasibilityView
 
     private static string? WhyInterrupted(Cib cib, CibChange change, long now) =>
         change is CibChange.RequestMove or CibChange.SetMeta { Name: RestartRequests.Attribute, Value: not null }
-            or CibChange.SetAttribute { Name: "standby" } or CibChange.Cleanup
+            or CibChange.SetAttribute { Name: AttributeName.Standby } or CibChange.Cleanup
             ? WhyNotStartedAgain(cib, change, now) : null;
 
     // Undraining and resuming only remove a runtime override. An imported file often has the setting itself.
@@ -68,9 +68,10 @@ internal static class FeasibilityView
     {
         var (sets, name) = change switch
         {
-            CibChange.SetAttribute { Name: "standby" or "maintenance", Value: null, IsPermanent: true } set =>
+            CibChange.SetAttribute { Name: AttributeName.Standby or AttributeName.Maintenance, Value: null } set
+                when set.IsPermanent =>
                 (cib.Configuration.Nodes.FirstOrDefault(node => node.Name == set.Node)?.Attributes ?? [], set.Name),
-            CibChange.SetProperty { Name: "maintenance-mode", Value: null } set =>
+            CibChange.SetProperty { Name: MaintenanceRules.Option, Value: null } set =>
                 (cib.Configuration.Properties, set.Name),
             _ => (ValueList<AttributeSet>.Empty, ""),
         };
@@ -86,7 +87,7 @@ internal static class FeasibilityView
     // Undraining a node that is also drained does change something, so it is allowed.
     private static string? WhyStillStandby(Cib cib, string name, long now) =>
         PolicyEngine.Plan(cib, now).Nodes.Any(node => node.Name == name && node.Code == Cause.OnFailStandby)
-        && cib.Configuration.Nodes.All(node => node.Name != name || !BooleanText.IsTrue(node.Attributes.EffectiveValue("standby")))
+        && cib.Configuration.Nodes.All(node => node.Name != name || !node.IsDrained)
             ? $"{name} would stay in standby, because an operation with on-fail = standby failed there. Undraining ends only a standby that an administrator set. "
                 + $"To clear the failure, run '{NodeExplanations.CleanupCommand(cib, name)}'"
             : null;

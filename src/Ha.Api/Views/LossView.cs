@@ -19,7 +19,7 @@ internal static class LossView
         var left = members.Select(node => cib.Status.Find(node.Name)).OfType<NodeState>()
             .Where(node => node.IsProcessUp == true && !lost.Contains(node.Name)).ToList();
         var (problem, hasQuorum) = ProblemOf(cib, members, [.. left.Select(node => node.Name)], lost, now);
-        var stopsAll = !hasQuorum && cib.Configuration.Property("no-quorum-policy") is not ("ignore" or "freeze");
+        var stopsAll = !hasQuorum && cib.Configuration.NoQuorumPolicy is not ("ignore" or "freeze");
         var after = left.Count == 0 ? cib : CibChanges.Apply(cib, new CibChange.StartEpoch(
             0, [.. left.Select(node => new EpochMember(node.Name, node.Incarnation))],
             [.. left.Select(node => node.Name)], left[0].Name, problem.Length == 0 ? [.. lost] : [], now)).Cib;

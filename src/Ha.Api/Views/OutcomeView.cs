@@ -60,9 +60,9 @@ internal static class OutcomeView
             CibChange.RequestMove { ToNode: { } to } => PlacesOf(resource).Contains(to) ? null : $"did not move to {to}",
             CibChange.RequestMove => ProblemOfRunning(resource) ?? ProblemOfPromoted(resource)
                 ?? (PlacesOf(resource) == EarlierPlacesOf(resource) ? "did not move" : null),
-            CibChange.SetAttribute { Name: "standby", Value: not null } drain
+            CibChange.SetAttribute { Name: AttributeName.Standby, Value: not null } drain
                 when resource.ActiveOn.Contains(drain.Node) => $"is still active on {drain.Node}",
-            CibChange.SetAttribute { Name: "standby", Value: not null } => ProblemOfPromoted(resource),
+            CibChange.SetAttribute { Name: AttributeName.Standby, Value: not null } => ProblemOfPromoted(resource),
             _ when FencedBy(change) is { } node && EarlierPlacesOf(resource).Contains(node)
                 && !all.Exists(one => one.Id == resource.Id && one is Primitive { IsFencingDevice: true }) =>
                 ProblemOfRunning(resource),
@@ -162,9 +162,9 @@ internal static class OutcomeView
         (change as CibChange.RequestFencing)?.Record.Target ?? (change as CibChange.ConfirmOff)?.Node;
 
     private static bool AllowsStarts(CibChange change) =>
-        change is CibChange.SetProperty { Name: "maintenance-mode", Value: null }
+        change is CibChange.SetProperty { Name: MaintenanceRules.Option, Value: null }
             or CibChange.SetMeta { Name: "maintenance", Value: null }
-            or CibChange.SetAttribute { Name: "standby" or "maintenance", Value: null };
+            or CibChange.SetAttribute { Name: AttributeName.Standby or AttributeName.Maintenance, Value: null };
 
     // The coordinator repeats a failed attempt while the node is unclean, so any success counts. A request is canceled
     // if its target reboots and rejoins before the result is committed.

@@ -93,9 +93,9 @@ internal static class PreviewView
 
     private static bool EndsMaintenance(CibChange change) => change switch
     {
-        CibChange.SetProperty { Name: "maintenance-mode" } set => !BooleanText.IsTrue(set.Value),
+        CibChange.SetProperty { Name: MaintenanceRules.Option } set => !BooleanText.IsTrue(set.Value),
         CibChange.SetMeta { Name: "maintenance" } set => !BooleanText.IsTrue(set.Value),
-        CibChange.SetAttribute { Name: "maintenance" } set => !BooleanText.IsTrue(set.Value),
+        CibChange.SetAttribute { Name: AttributeName.Maintenance } set => !BooleanText.IsTrue(set.Value),
         _ => false,
     };
 
@@ -107,8 +107,9 @@ internal static class PreviewView
             PolicyEngine.Plan(state, now + PolicyEngine.DaemonGraceSeconds, withReasons: false).Graph.Actions
                 .Where(action => action.Kind == ActionKind.Fence).Select(action => action.Node);
 
-        return change is CibChange.SetProperty { Name: "maintenance-mode" } or CibChange.SetMeta { Name: "maintenance" }
-            or CibChange.SetAttribute { Name: "maintenance" } || (includesFiles && change is CibChange.SetConfiguration)
+        return change is CibChange.SetProperty { Name: MaintenanceRules.Option } or CibChange.SetMeta { Name: "maintenance" }
+            or CibChange.SetAttribute { Name: AttributeName.Maintenance }
+            || (includesFiles && change is CibChange.SetConfiguration)
             ? [.. Fenced(CibChanges.Apply(cib, change).Cib).Except(Fenced(cib))] : [];
     }
 
@@ -125,7 +126,7 @@ internal static class PreviewView
 
     /// <summary>Returns the resources that a drain would stop because no other node can run them.</summary>
     public static List<string> StoppedByDrain(Cib cib, CibChange change, long now) =>
-        change is not CibChange.SetAttribute { Name: "standby", Value: not null } drain ? [] :
+        change is not CibChange.SetAttribute { Name: AttributeName.Standby, Value: not null } drain ? [] :
         [
             .. PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now).Resources
                 .Where(one => one.IsWanted && HealthRules.IsPartlyManaged(one) && one.ActiveOn.Contains(drain.Node)

@@ -66,7 +66,7 @@ internal static class ResumeView
         var name = change switch
         {
             CibChange.SetMeta { Name: "maintenance", Value: null } set => set.ResourceId,
-            CibChange.SetAttribute { Name: "maintenance", Value: null } set => set.Node,
+            CibChange.SetAttribute { Name: AttributeName.Maintenance, Value: null } set => set.Node,
             _ => null,
         };
         if (name is null)

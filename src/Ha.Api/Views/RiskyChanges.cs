@@ -12,7 +12,7 @@ internal static class RiskyChanges
     /// <summary>Returns why a change should wait, or null.</summary>
     public static string? Why(Cib cib, CibChange change, long now) => change switch
     {
-        CibChange.RequestMove or CibChange.SetAttribute { Name: "standby", Value: not null } =>
+        CibChange.RequestMove or CibChange.SetAttribute { Name: AttributeName.Standby, Value: not null } =>
             WhyNotReady(cib, change, now),
         CibChange.SetMeta { Name: "maintenance", Value: null } => WhyFenced(cib, change, now),
         _ => null,

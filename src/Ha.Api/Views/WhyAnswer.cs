@@ -4,6 +4,7 @@ using Ha.Api.Replies;
 using Ha.Health.Facts;
 using Ha.Health.Sources;
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -176,11 +177,7 @@ internal sealed record WhyAnswer(string Text, CauseReply? Main)
                 new CauseReply(Cause.NodePending, view.Self, $"{view.Self} is waiting for the cluster membership to form. {inactive.Reason.TrimEnd('.')}", ""));
         }
 
-        var policy = view.Cib.Configuration.Properties
-            .SelectMany(set => set.Values)
-            .Where(pair => pair.Name == "no-quorum-policy")
-            .Select(pair => (NameValue?)pair)
-            .FirstOrDefault();
+        var policy = OptionKeys.NoQuorumPolicy.Find(view.Cib.Configuration);
         var (code, then) = policy?.Value switch
         {
             "freeze" => (Cause.NoQuorumFreeze, "it keeps its running resources but starts no others"),

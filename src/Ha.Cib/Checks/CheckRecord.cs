@@ -1,6 +1,4 @@
-using System.Security.Cryptography;
-using System.Text;
-using System.Text.Json;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -16,17 +14,11 @@ namespace Ha.InformationBase.Checks;
 /// <param name="FailedAt">When it failed on the last of them, in Unix seconds.</param>
 public sealed record CheckRecord(string Check, long TimeoutMs, string Program, string FailingOn = "", long FailedAt = 0)
 {
-    /// <summary>The prefix of the cluster option, which ends with the primitive's ID.</summary>
-    public const string Prefix = JsonRecords.Prefix + "check-";
-
     /// <summary>Returns a primitive's record, or null.</summary>
-    public static CheckRecord? Of(Cib cib, string id) => Parse(cib.Configuration.Property(Prefix + id));
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static CheckRecord? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.CheckRecord);
+    public static CheckRecord? Of(Cib cib, string id) => RecordKeys.Checks.Of(cib.Configuration, id);
 
     /// <summary>Identifies what a check asks and accepts, whatever its timing.</summary>
-    public static string DigestOf(ServiceCheck check) => Digest(string.Join(
+    public static string DigestOf(ServiceCheck check) => JsonRecords.Digest(string.Join(
         '\0',
         [
             $"{check.Address}", $"{check.Port}", check.User, check.Http?.Path, check.Http?.Host, $"{check.Http?.IsTls}",
@@ -36,7 +28,7 @@ public sealed record CheckRecord(string Check, long TimeoutMs, string Program, s
 
     /// <summary>Identifies a primitive's unit, program and listed files on a node; empty if they are unknown.</summary>
     public static string ProgramOf(Cib cib, string node, string id) =>
-        ResourceReadiness.Of(cib.Status.Find(node), id).Digests is [_, ..] files ? Digest(files) : "";
+        ResourceReadiness.Of(cib.Status.Find(node), id).Digests is [_, ..] files ? JsonRecords.Digest(files) : "";
 
     /// <summary>True if the configured check of a primitive has passed, and has failed since. The instances of a clone
     /// count separately, and any other resource takes its failure with it to the next node.</summary>
@@ -49,8 +41,8 @@ public sealed record CheckRecord(string Check, long TimeoutMs, string Program, s
         from set in cib.Configuration.Properties
         where set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal)
         from pair in set.Values
-        where pair.Name.StartsWith(Prefix, StringComparison.Ordinal) && pair.Value is not null
-            && !CheckAttributes.Of(cib.Configuration).ContainsKey(pair.Name[Prefix.Length..])
+        where RecordKeys.Checks.Includes(pair.Name) && pair.Value is not null
+            && !CheckAttributes.Of(cib.Configuration).ContainsKey(pair.Name[RecordKeys.Checks.Name.Length..])
         select new CibChange.SetProperty(pair.Name, null, "", pair.Value)).FirstOrDefault();
 
     /// <summary>True if this check has passed, so that its failure is no typing mistake.</summary>
@@ -61,9 +53,6 @@ public sealed record CheckRecord(string Check, long TimeoutMs, string Program, s
 
     /// <summary>Returns the change that stores this record, unless another node has replaced it meanwhile.</summary>
     public CibChange.SetProperty Store(Cib seen, string id) => new(
-        Prefix + id, JsonSerializer.Serialize(this, RecordJson.Default.CheckRecord), "",
-        seen.Configuration.Property(Prefix + id) ?? "");
-
-    private static string Digest(string text) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, 8);
+        RecordKeys.Checks.Name + id, RecordKeys.Checks.Format(this), "",
+        seen.Configuration.Property(RecordKeys.Checks.Name + id) ?? "");
 }

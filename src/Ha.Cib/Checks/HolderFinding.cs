@@ -1,5 +1,5 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 
 namespace Ha.InformationBase.Checks;
 
@@ -11,13 +11,6 @@ namespace Ha.InformationBase.Checks;
 /// <param name="Misses">With <see cref="Serves"/>, how often in a row only clients that failed were seen since.</param>
 public sealed record HolderFinding(string Run, string Verdict, string Mac = "", int Misses = 0)
 {
-    /// <summary>The name of the node attribute.</summary>
-    public const string Attribute = "#holder-findings";
-
-    /// <summary>The node attribute with the services whose address another machine has claimed, separated by
-    /// spaces.</summary>
-    public const string ClaimsAttribute = "#address-claims";
-
     /// <summary>Clients are served, so the check is what fails.</summary>
     public const string Serves = "serves";
 
@@ -34,7 +27,7 @@ public sealed record HolderFinding(string Run, string Verdict, string Mac = "", 
     public const string Nothing = "nothing";
 
     /// <summary>Reads and writes a node's findings.</summary>
-    public static NodeReport<HolderFinding> Report { get; } = new(Attribute, () => RecordJson.Default.HolderFindings);
+    public static NodeReport<HolderFinding> Report => AttributeKeys.HolderFindings;
 
     /// <summary>Returns the finding about a run, or null if there is none.</summary>
     public static HolderFinding? Of(Cib cib, ServiceEndpoint endpoint, ServiceRun? run) =>

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -33,9 +34,6 @@ public sealed record ServiceRun(string Node, string Id, long Since);
 /// <summary>Combines what other nodes have found when they checked a service through its virtual IP.</summary>
 public static class RemoteChecks
 {
-    /// <summary>The name of the node attribute. The scheduler ignores it.</summary>
-    public const string Attribute = "#remote-checks";
-
     /// <summary>The states of a result. A pending one has a reason if the first attempts have failed.</summary>
     public const string Verified = "verified", Unreachable = "unreachable", NotVerified = "not-verified",
         Pending = "pending";
@@ -50,7 +48,7 @@ public static class RemoteChecks
     private const int MaxCheckers = 3;
 
     /// <summary>Reads and writes a node's results.</summary>
-    public static NodeReport<RemoteResult> Report { get; } = new(Attribute, () => RecordJson.Default.RemoteResults);
+    public static NodeReport<RemoteResult> Report => AttributeKeys.RemoteChecks;
 
     /// <summary>Returns the current run, or null if there is nothing to verify.</summary>
     public static ServiceRun? RunOf(Cib cib, ServiceEndpoint endpoint) => (

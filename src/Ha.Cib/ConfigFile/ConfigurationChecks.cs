@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 
@@ -26,7 +27,7 @@ internal static class ConfigurationChecks
         ThirdPartyChecks.Check(configuration, diagnostics);
         UnfencedPairChecks.Check(configuration, diagnostics);
         StoreWitnessChecks.Check(configuration, diagnostics);
-        if (configuration.Properties.FindFirst(ClusterTimeZone.Option) is { Value: { } zone } option
+        if (OptionKeys.TimeZone.Find(configuration) is { Value: { } zone } option
             && ClusterTimeZone.Find(zone) is null)
         {
             diagnostics.Error(
@@ -37,7 +38,7 @@ internal static class ConfigurationChecks
 
     private static void CheckShutdownLock(Configuration configuration, DiagnosticList diagnostics)
     {
-        if (configuration.Properties.FindFirst("shutdown-lock") is not { } option || !BooleanText.IsTrue(option.Value))
+        if (OptionKeys.ShutdownLock.Find(configuration) is not { } option || !BooleanText.IsTrue(option.Value))
         {
             return;
         }
@@ -155,8 +156,7 @@ internal static class ConfigurationChecks
     {
         var devices = configuration.Resources.OfType<Primitive>()
             .Where(primitive => primitive.IsFencingDevice).ToList();
-        var off = configuration.Properties.SelectMany(set => set.Values)
-            .FirstOrDefault(pair => pair.Name == "fencing-enabled");
+        var off = OptionKeys.FencingEnabled.Find(configuration) ?? default;
         if (BooleanText.IsFalse(off.Value))
         {
             diagnostics.Warning(

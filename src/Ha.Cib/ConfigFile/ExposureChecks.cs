@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -29,9 +30,9 @@ internal static class ExposureChecks
                 "HA2104", At(alert.Origin), $"a recipient or parameter of alert '{alert.Id}' contains a password or token in plain text", Fix);
         }
 
-        string[] roles = ["access-admins", "access-operators", "access-viewers"];
-        if (configuration.Properties.FindFirst("enable-acl") is { } acl && BooleanText.IsTrue(acl.Value)
-            && roles.All(role => string.IsNullOrWhiteSpace(configuration.Property(role))))
+        OptionKey[] roles = [OptionKeys.AccessAdmins, OptionKeys.AccessOperators, OptionKeys.AccessViewers];
+        if (OptionKeys.EnableAcl.Find(configuration) is { } acl && BooleanText.IsTrue(acl.Value)
+            && roles.All(role => string.IsNullOrWhiteSpace(role.TextOf(configuration))))
         {
             diagnostics.Warning(
                 "HA2103", At(acl.Origin), "enable-acl has no effect (Pacemaker's ACLs are not supported), so every member of the Unix group haclient has full access to the cluster",

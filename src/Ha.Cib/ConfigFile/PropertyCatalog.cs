@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -51,104 +52,14 @@ public sealed record PropertyDefinition(
     string Name, ValueKind Kind, string Default, string Meaning, ValueList<string> Words = default,
         string? Alias = null, bool TakesList = false);
 
-/// <summary>Defines all cluster options, meta attributes and operation attributes, with their defaults and
+/// <summary>Lists all cluster options, meta attributes and operation attributes, with their defaults and
 /// descriptions. The readers, the validation and reference.conf all use these tables. The names follow
 /// Pacemaker.</summary>
 public static class PropertyCatalog
 {
     /// <summary>The cluster-wide options, which are set in cluster.properties.</summary>
     public static IReadOnlyList<PropertyDefinition> Cluster { get; } =
-    [
-        new("no-quorum-policy", ValueKind.Word, "stop",
-            "What nodes without quorum do with their resources: stop them, keep them but start no others (freeze), carry on (ignore), demote them, or fence themselves",
-            ["stop", "freeze", "ignore", "demote", "fence", "suicide"]),
-        new("fencing-enabled", ValueKind.Boolean, "true", "Whether failed nodes are fenced before their resources fail over. Without fencing, split brain can corrupt data",
-            Alias: "stonith-enabled"),
-        new("fencing-action", ValueKind.Word, "reboot", "Whether a fenced node is rebooted or stays powered off", ["reboot", "off", "poweroff"],
-            "stonith-action"),
-        new("fencing-timeout", ValueKind.Duration, "60s", "Time limit for one fencing action on a fence device, including retries, unless the device sets its own timeout",
-            Alias: "stonith-timeout"),
-        new("fencing-max-attempts", ValueKind.Integer, "", "Failed fencing is retried at least once a minute, and the cluster never gives up. "
-            + "If this is set, retries slow down to one per cluster-recheck-interval after this many failed attempts",
-            Alias: "stonith-max-attempts"),
-        new("fencing-reaction", ValueKind.Word, "stop", "In Pacemaker, what a node does when it is notified that it has been fenced; has no effect",
-            ["stop", "panic"], "fence-reaction"),
-        new("fencing-watchdog-timeout", ValueKind.Duration, "0",
-            "Time after which an unreachable node is assumed to have been reset by its watchdog. 0 disables watchdog fencing, and -1 means twice the watchdog's timeout",
-            ["-1"], "stonith-watchdog-timeout"),
-        new("startup-fencing", ValueKind.Boolean, "true", "Whether to fence nodes that have never joined the cluster. The default shown applies only "
-            + "with corosync. With ha's built-in cluster communication (the embedded engine), the default is false"),
-        new("concurrent-fencing", ValueKind.Boolean, "true", "Whether several nodes may be fenced at the same time"),
-        new("priority-fencing-delay", ValueKind.Duration, "0",
-            "Delay before fencing the node whose resources have the higher total priority, so that it survives when two nodes try to fence each other"),
-        new(ThirdPartiesOption.Name, ValueKind.Text, "", "IP addresses that a node pings to find out whether it can serve clients, or none. "
-            + "A node that gets no answer loses a fence race (default: the gateway and neighbors on the network of the virtual IPs)",
-            TakesList: true),
-        new(UnfencedPair.Option, ValueKind.Boolean, "false", "Whether one of two nodes continues when it loses the other, although fencing is disabled. "
-            + "Resources then run twice while the nodes cannot reach each other"),
-        new(StoreWitness.Option, ValueKind.Text, "", "A bucket that decides which of two nodes continues when they lose each other, "
-            + "as https://HOST/BUCKET[/PREFIX][?region=REGION]. The secret witness-store has its credentials"),
-        new("symmetric-cluster", ValueKind.Boolean, "true", "Whether resources may run on any node by default. If false, they run only where a location constraint allows it"),
-        new("stop-all-resources", ValueKind.Boolean, "false", "Whether to stop all resources"),
-        new("stop-removed-resources", ValueKind.Boolean, "true", "Whether to stop resources that are removed from the configuration",
-            Alias: "stop-orphan-resources"),
-        new("confirm-removals", ValueKind.Boolean, "true",
-            "Whether a change must name each resource that it deletes, as with --remove NAME"),
-        new("cancel-removed-actions", ValueKind.Boolean, "true",
-            "Whether to cancel recurring operations that are removed from the configuration", Alias: "stop-orphan-actions"),
-        new("start-failure-is-fatal", ValueKind.Boolean, "true", "Whether one failed start bans the resource from that node. If false, migration-threshold applies"),
-        new("enable-startup-probes", ValueKind.Boolean, "true",
-            "Has no effect. The cluster always probes each resource on each node before starting the resource, because resources may keep running while the ha daemon restarts"),
-        new("maintenance-mode", ValueKind.Boolean, "false", "Whether the cluster is in maintenance mode, in which it does not start, stop or monitor resources"),
-        new("batch-limit", ValueKind.Integer, "0",
-            "Maximum number of operations that run at the same time in the cluster; 0 for no limit"),
-        new("migration-limit", ValueKind.Integer, "-1", "Maximum number of live migrations to or from one node at the same time; -1 for no limit"),
-        new("node-action-limit", ValueKind.Integer, "0",
-            "Maximum number of operations that run at the same time on one node; 0 for no limit"),
-        new("load-threshold", ValueKind.Percent, "80%", "In Pacemaker, the CPU load above which operations are throttled; has no effect"),
-        new("cluster-recheck-interval", ValueKind.Duration, "15m", "Maximum time between two runs of the scheduler, which rechecks where resources should run even if nothing has changed"),
-        new(ClusterTimeZone.Option, ValueKind.Text, "", "Time zone for dates and times in rules, such as Europe/Berlin (default: the time zone of the nodes)"),
-        new("cluster-delay", ValueKind.Duration, "60s", "In Pacemaker, the extra time to wait for the result of an operation on another node; has no effect"),
-        new("transition-delay", ValueKind.Duration, "0", "In Pacemaker, the time to wait for further events before the scheduler runs; has no effect"),
-        new(LostAfterOption.Name, ValueKind.Duration, "", "How long a node may be silent before it counts as failed, from 150ms to 2m. Without this option, the value "
-            + "in nodes.conf applies, which is 8s in a new cluster. With corosync, corosync.conf decides instead"),
-        new("dc-deadtime", ValueKind.Duration, "10s", "When the cluster starts or regains quorum, how long to wait for the remaining nodes to join before fencing them. "
-            + "The default is twice lost-after if that is longer"),
-        new("election-timeout", ValueKind.Duration, "2m", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("shutdown-escalation", ValueKind.Duration, "20m", "In Pacemaker, the time limit for the clean shutdown of a node; has no effect (see leave-timeout in node.conf)"),
-        new("join-integration-timeout", ValueKind.Duration, "3m", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("join-finalization-timeout", ValueKind.Duration, "30m", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("node-pending-timeout", ValueKind.Duration, "0", "Time after which a node is fenced if it is reachable, for example as a corosync member, "
-            + "but its ha daemon has still not joined the cluster; 0 for no limit"),
-        new("fence-remote-without-quorum", ValueKind.Boolean, "false",
-            "In Pacemaker, whether a partition without quorum may fence its remote nodes; has no effect"),
-        new("shutdown-lock", ValueKind.Boolean, "false", "Whether resources stay locked to a node that was shut down cleanly, instead of failing over"),
-        new("shutdown-lock-limit", ValueKind.Duration, "0", "How long shutdown-lock keeps resources locked to a node that was shut down, before they may start elsewhere; 0 for no limit"),
-        new("placement-strategy", ValueKind.Word, "default",
-            "How node capacity affects placement: ignore it (default), require enough of it (utilization), also spread the load (balanced), or use few nodes (minimal)",
-            ["default", "utilization", "balanced", "minimal"]),
-        new("node-health-strategy", ValueKind.Word, "none", "How node attributes named #health... affect placement. With none, they are ignored. With migrate-on-red, a red one bans resources from the node. "
-            + "With only-green, a yellow one does too. With custom, each attribute's score is added to the node's score. With progressive, node-health-base is added as well",
-            ["none", "migrate-on-red", "only-green", "progressive", "custom"]),
-        new("node-health-base", ValueKind.Score, "0", "Score to which a node's #health attributes are added. Used only if node-health-strategy is progressive"),
-        new("node-health-green", ValueKind.Score, "0", "Score of a #health node attribute whose value is green. Used if node-health-strategy is progressive or custom"),
-        new("node-health-yellow", ValueKind.Score, "0", "Score of a #health node attribute whose value is yellow. Used if node-health-strategy is progressive or custom"),
-        new("node-health-red", ValueKind.Score, "-INFINITY", "Score of a #health node attribute whose value is red. Used if node-health-strategy is progressive or custom"),
-        new("pe-error-series-max", ValueKind.Integer, "-1", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("pe-warn-series-max", ValueKind.Integer, "5000", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("pe-input-series-max", ValueKind.Integer, "4000", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("access-admins", ValueKind.Text, "",
-            "Unix users (NAME) and groups (@NAME) that have full access. Users must also be in the group haclient. If all access-* options are empty, all members of haclient have full access",
-            TakesList: true),
-        new("access-operators", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that may move, start, stop and clean up resources, drain nodes (standby), and confirm that a node is powered off",
-            TakesList: true),
-        new("access-viewers", ValueKind.Text, "", "Unix users (NAME) and groups (@NAME) that have read-only access, with secrets hidden",
-            TakesList: true),
-        new("enable-acl", ValueKind.Boolean, "false", "Accepted for compatibility with Pacemaker configurations, but has no effect. To restrict access, use access-admins, access-operators and access-viewers instead"),
-        new("cluster-ipc-limit", ValueKind.Integer, "500", "Accepted for compatibility with Pacemaker configurations only. Setting this option has no effect"),
-        new("have-watchdog", ValueKind.Boolean, "false", "Whether the nodes have watchdogs for fencing. Leave this unset, and enable watchdog fencing with "
-            + "fencing-watchdog-timeout instead. The cluster then detects the watchdogs itself and ignores the value given here"),
-    ];
+        [.. OptionKeys.All.Select(key => key.Definition)];
 
     /// <summary>True for a cluster property in which an agent stores its own data, such as replication state. Such a
     /// name contains an underscore, which no built-in option does. A name that resembles a built-in option is treated

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -8,7 +9,7 @@ internal static class StoreWitnessChecks
 {
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        if (configuration.Properties.FindFirst(StoreWitness.Option) is not { Value: [_, ..] url, Origin: var origin })
+        if (OptionKeys.WitnessStore.Find(configuration) is not { Value: [_, ..] url, Origin: var origin })
         {
             return;
         }

@@ -1,11 +1,12 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
 
 /// <summary>Warns about settings that are parsed, stored and displayed but not implemented, so that users do not rely
 /// on them, and refuses those that a running cluster would act on wrongly. When you implement a setting, remove it from
-/// these lists.</summary>
+/// the list here, or change its <see cref="OptionSupport"/>.</summary>
 internal static class SupportChecks
 {
     /// <summary>The meta attribute that makes a resource provide a guest node.</summary>
@@ -15,19 +16,7 @@ internal static class SupportChecks
     public const string InsteadOfRemoteNodes =
         "install ha on the machine that was to be the remote or guest node, and add that machine as a non-voting node with 'ha node add NAME=ADDRESS --votes 0'";
 
-    private static readonly string[] s_options =
-    [
-        "fencing-reaction", "enable-startup-probes",
-        "load-threshold", "cluster-delay",
-        "transition-delay", "shutdown-escalation", "fence-remote-without-quorum",
-    ];
-
-    // These have no effect either, but cause no warning. Most of them only tune Pacemaker's own daemons.
-    private static readonly string[] s_acceptedOptions =
-    [
-        "election-timeout", "join-integration-timeout", "join-finalization-timeout", "pe-error-series-max",
-        "pe-warn-series-max", "pe-input-series-max", "cluster-ipc-limit", "enable-acl", "have-watchdog",
-    ];
+    private static readonly string[] s_options = OptionKeys.NamesOf(OptionSupport.Unsupported);
 
     // Remote and guest nodes would need a remote executor, which is not implemented.
     private static readonly string[] s_metaAttributes =
@@ -38,8 +27,7 @@ internal static class SupportChecks
 
     /// <summary>False for a cluster option that is stored but has no effect.</summary>
     public static bool IsSupported(PropertyDefinition option) =>
-        !s_options.Contains(option.Name, StringComparer.Ordinal)
-        && !s_acceptedOptions.Contains(option.Name, StringComparer.Ordinal);
+        !OptionKeys.NamesOf(OptionSupport.Unsupported, OptionSupport.Accepted).Contains(option.Name);
 
     /// <summary>True for the agent that connects to a remote node (Pacemaker Remote).</summary>
     public static bool IsRemoteConnection(AgentName? agent) =>

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -8,7 +9,7 @@ internal static class ThirdPartyChecks
 {
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        if (configuration.Properties.FindFirst(ThirdPartiesOption.Name) is { Origin: var at, Value: var text }
+        if (OptionKeys.ThirdParties.Find(configuration) is { Origin: var at, Value: var text }
             && ThirdPartiesOption.ProblemOf(text) is { } problem)
         {
             diagnostics.Error(

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -8,7 +9,7 @@ internal static class UnfencedPairChecks
 {
     public static void Check(Configuration configuration, DiagnosticList diagnostics)
     {
-        if (configuration.Properties.FindFirst(UnfencedPair.Option) is not { Origin: var origin } option
+        if (OptionKeys.FailoverWithoutFencing.Find(configuration) is not { Origin: var origin } option
             || !BooleanText.IsTrue(option.Value))
         {
             return;

@@ -1,4 +1,5 @@
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.ConfigFile;
@@ -16,7 +17,7 @@ internal static class WatchdogOptionChecks
             return false;
         }
 
-        var option = configuration.Properties.FindFirst(WatchdogPromise.Option)
+        var option = OptionKeys.FencingWatchdogTimeout.Find(configuration)
             ?? configuration.Properties.FindFirst("stonith-watchdog-timeout") ?? default;
         var at = new Position(option.Origin.File ?? "", option.Origin.Line, option.Origin.Column);
         if (WatchdogPromise.PolicyConflict(configuration) is { } policy)

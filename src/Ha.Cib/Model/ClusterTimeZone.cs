@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Model;
 
@@ -9,9 +10,6 @@ public static class ClusterTimeZone
 {
     /// <summary>The cluster option that names the zone.</summary>
     public const string Option = "time-zone";
-
-    /// <summary>The transient node attribute in which a node publishes its host's zone, unless that is UTC.</summary>
-    public const string Attribute = "#time-zone";
 
     private const int MaxCached = 64;
 
@@ -38,7 +36,7 @@ public static class ClusterTimeZone
     public static TimeZoneInfo Of(Cib cib)
     {
         var name = cib.Configuration.Property(Option) ?? cib.ImportedAttributes.GetValueOrDefault(Option)
-            ?? cib.Status.Nodes.Select(state => state.Attributes.FindFirst(Attribute)?.Value).OfType<string>()
+            ?? cib.Status.Nodes.Select(AttributeKeys.TimeZone.TextOf).OfType<string>()
                 .GroupBy(zone => zone, StringComparer.Ordinal)
                 .OrderByDescending(same => same.Count()).ThenBy(same => same.Key, StringComparer.Ordinal)
                 .FirstOrDefault()?.Key;
@@ -47,7 +45,8 @@ public static class ClusterTimeZone
 
     /// <summary>Returns a CIB from a file with this host's zone as the default, as crm_simulate has it.</summary>
     public static Cib WithHostZone(Cib cib) =>
-        OfHost is { } zone && cib.Status.Nodes.All(state => state.Attributes.FindFirst(Attribute) is null)
+        OfHost is { } zone
+        && cib.Status.Nodes.All(state => state.Attributes.FindFirst(AttributeKeys.TimeZone.Name) is null)
             ? cib with { ImportedAttributes = cib.ImportedAttributes.SetItem(Option, zone) } : cib;
 
     /// <summary>Returns the zone with an IANA name; null if this host does not have it.</summary>

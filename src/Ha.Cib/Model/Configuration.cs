@@ -1,3 +1,5 @@
+using Ha.InformationBase.Keys;
+
 namespace Ha.InformationBase.Model;
 
 /// <summary>The desired state of the cluster, as written in the configuration file. The order of resources matters,
@@ -51,8 +53,7 @@ public sealed record Configuration
     public ValueList<Alert> Alerts { get; init; }
 
     /// <summary>True unless fencing-enabled, or its old name stonith-enabled, is turned off.</summary>
-    public bool IsFencingEnabled =>
-        !BooleanText.IsFalse(Property("fencing-enabled") ?? Property("stonith-enabled"));
+    public bool IsFencingEnabled => OptionKeys.FencingEnabled.Of(this);
 
     /// <summary>Returns the value of a cluster option without evaluating rules, or null if it is not set.</summary>
     public string? Property(string name) => Properties.EffectiveValue(name);

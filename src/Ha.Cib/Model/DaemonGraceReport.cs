@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Model;
 
@@ -8,9 +9,6 @@ namespace Ha.InformationBase.Model;
 /// it.</summary>
 public static class DaemonGraceReport
 {
-    /// <summary>The attribute. Its value is a number of seconds, followed by " restart" during a restart.</summary>
-    public const string Attribute = "#ha-daemon-grace";
-
     /// <summary>The time that covers an ordinary restart of a daemon, which stops no resources.</summary>
     public const int DefaultSeconds = 20;
 
@@ -33,5 +31,5 @@ public static class DaemonGraceReport
     public static bool IsRestarting(NodeState? state) => FieldsOf(state) is [_, Restart, ..];
 
     private static string[] FieldsOf(NodeState? state) =>
-        (state?.Attributes.FindFirst(Attribute)?.Value ?? "").Split(' ');
+        (AttributeKeys.DaemonGrace.TextOf(state) ?? "").Split(' ');
 }

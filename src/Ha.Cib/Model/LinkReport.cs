@@ -5,13 +5,6 @@ namespace Ha.InformationBase.Model;
 /// <remarks>It changes only the status.</remarks>
 public static class LinkReport
 {
-    /// <summary>The transient node attribute that holds the peers' names, separated by spaces.</summary>
-    public const string Attribute = "#ha-link-down";
-
-    /// <summary>Returns the peers that a node has reported.</summary>
-    public static string[] PeersOf(NodeState state) =>
-        state.Attributes.FindFirst(Attribute)?.Value?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
-
     /// <summary>Returns the attribute's value; null if there are no peers.</summary>
     public static string? ValueOf(IEnumerable<string> peers) =>
         string.Join(' ', peers.Distinct().Order(StringComparer.Ordinal)) is { Length: > 0 } text ? text : null;

@@ -1,3 +1,5 @@
+using Ha.InformationBase.Keys;
+
 namespace Ha.InformationBase.Model;
 
 /// <summary>Finds the bans that need no scheduler run: those of location constraints that name a node.
@@ -8,7 +10,7 @@ public static class LocationBans
     public static bool IsAllowed(Configuration configuration, string primitive, string node)
     {
         var constraints = Of(configuration, OwnersOf(configuration, primitive), node).ToList();
-        return !constraints.Exists(IsBan) && (!BooleanText.IsFalse(configuration.Property("symmetric-cluster"))
+        return !constraints.Exists(IsBan) && (OptionKeys.SymmetricCluster.Of(configuration)
             || constraints.Exists(one => one.Score is [not '-', ..]));
     }
 

@@ -25,8 +25,7 @@ public static class LostAfterOption
     /// <summary>Returns the configured value, or null. The configuration file takes precedence over a value that
     /// <c>ha cluster set</c> stored earlier.</summary>
     public static TimeSpan? Of(Configuration configuration) =>
-        (InFile(configuration)?.Value ?? configuration.Property(Name)) is { } text
-        && HoconUnits.TryDuration(text, "s", out var time).Length == 0 ? time : null;
+        HoconUnits.Duration(InFile(configuration)?.Value ?? configuration.Property(Name), "s");
 
     /// <summary>Returns why a value cannot be used, or null if it can.</summary>
     public static string? ProblemOf(TimeSpan value) => value >= Shortest && value <= Longest ? null

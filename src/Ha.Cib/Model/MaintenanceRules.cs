@@ -5,6 +5,9 @@ namespace Ha.InformationBase.Model;
 /// evaluation.</summary>
 public static class MaintenanceRules
 {
+    /// <summary>The name of the cluster option, for patterns.</summary>
+    public const string Option = "maintenance-mode";
+
     /// <summary>Returns true if the cluster, the node or the resource is in maintenance mode, or the resource is
     /// unmanaged.</summary>
     /// <param name="cib">The committed state.</param>
@@ -26,18 +29,19 @@ public static class MaintenanceRules
 
     /// <summary>Returns true if the change ends the maintenance mode of the whole cluster.</summary>
     public static bool IsResume(CibChange change) =>
-        change is CibChange.SetProperty { Name: "maintenance-mode" } set && !BooleanText.IsTrue(set.Value);
+        change is CibChange.SetProperty { Name: Option } set && !BooleanText.IsTrue(set.Value);
 
     /// <summary>Returns true if the node or the whole cluster is in maintenance mode.</summary>
     public static bool IsNodeInMaintenance(Cib cib, string node) =>
-        BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"))
-        || cib.Configuration.Nodes.Any(known => known.Name == node && BooleanText.IsTrue(FirstValue(known.Attributes, "maintenance")))
+        cib.Configuration.IsInMaintenance
+        || cib.Configuration.Nodes.Any(known => known.Name == node
+            && BooleanText.IsTrue(FirstValue(known.Attributes, AttributeName.Maintenance)))
         || IsInMaintenanceUntilRestart(cib.Status.Find(node));
 
     /// <summary>Returns true if the node's maintenance attribute is transient, so that it ends when a new daemon
     /// joins.</summary>
     public static bool IsInMaintenanceUntilRestart(NodeState? state) =>
-        BooleanText.IsTrue(state?.Attributes.EffectiveValue("maintenance"));
+        BooleanText.IsTrue(state?.Attributes.EffectiveValue(AttributeName.Maintenance));
 
     /// <summary>Returns a primitive's meta attribute sets in order of precedence: its own, its template's, those of its
     /// group or clone, and the defaults.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Model;
 
@@ -86,14 +87,14 @@ public sealed record MemberList(long Revision, uint LastId, ValueList<ClusterMem
     /// just before the first list.</param>
     public static Cib WithStartupFencingDefault(Cib cib, bool isListExpected = false) =>
         (!isListExpected && TextOf(cib.Configuration).Length == 0)
-        || cib.Configuration.Property("startup-fencing") is not null
+        || OptionKeys.StartupFencing.TextOf(cib.Configuration) is not null
             ? cib
             : cib with
             {
                 Configuration = cib.Configuration with
                 {
                     Properties = cib.Configuration.Properties.Add(
-                        AttributeSet.Of("member-defaults", [new NameValue("startup-fencing", "false")])),
+                        AttributeSet.Of("member-defaults", [new NameValue(OptionKeys.StartupFencing.Name, "false")])),
                 },
             };
 

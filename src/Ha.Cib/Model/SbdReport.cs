@@ -1,3 +1,5 @@
+using Ha.InformationBase.Keys;
+
 namespace Ha.InformationBase.Model;
 
 /// <summary>A node's report that <c>fence_sbd</c> could not reset it. That agent only writes a message to a shared
@@ -9,10 +11,7 @@ public static class SbdReport
     /// <summary>The fence agent that relies on the sbd daemon.</summary>
     public const string Agent = "fence_sbd";
 
-    /// <summary>The transient node attribute that holds the problem, as text for display.</summary>
-    public const string Attribute = "#ha-sbd-problem";
-
     /// <summary>Returns the problem that a node has reported, or null if there is none.</summary>
     public static string? ProblemOf(NodeState? state) =>
-        state?.Attributes.FindFirst(Attribute)?.Value is { Length: > 0 } problem ? problem : null;
+        AttributeKeys.SbdProblem.TextOf(state) is { Length: > 0 } problem ? problem : null;
 }

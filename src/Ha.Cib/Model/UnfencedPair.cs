@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Readiness;
 
 namespace Ha.InformationBase.Model;
@@ -14,7 +15,7 @@ public static class UnfencedPair
 
     /// <summary>True if the option is set, and applies to this cluster.</summary>
     public static bool IsOn(Configuration configuration) =>
-        IsPair(configuration) && BooleanText.IsTrue(configuration.Property(Option));
+        IsPair(configuration) && OptionKeys.FailoverWithoutFencing.Of(configuration);
 
     /// <summary>True for a cluster without fencing whose only two nodes have equal votes and run resources.</summary>
     public static bool IsPair(Configuration configuration) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Model;
 
@@ -14,8 +15,6 @@ public static class WatchdogPromise
 
     /// <summary>The cluster option that enables watchdog fencing.</summary>
     public const string Option = "fencing-watchdog-timeout";
-
-    private const string OldOption = "stonith-watchdog-timeout";
 
     /// <summary>The safety margin by which the watchdog must reset the host before the promised time ends. It covers a
     /// delay in feeding the watchdog, and clock drift.</summary>
@@ -54,7 +53,7 @@ public static class WatchdogPromise
     /// own timeout.</returns>
     public static TimeSpan? ConfiguredTimeout(Configuration configuration)
     {
-        var text = (configuration.Property(Option) ?? configuration.Property(OldOption) ?? "0").Trim();
+        var text = OptionKeys.FencingWatchdogTimeout.Of(configuration).Trim();
         return text.StartsWith('-') ? TimeSpan.FromSeconds(-1)
             : HoconUnits.TryDuration(text, "s", out var time).Length == 0 && time > TimeSpan.Zero ? time : null;
     }
@@ -95,7 +94,7 @@ public static class WatchdogPromise
     /// <summary>Returns the reason why the no-quorum-policy rules out watchdog fencing, or null if it does
     /// not.</summary>
     public static string? PolicyConflict(Configuration configuration) =>
-        configuration.Property("no-quorum-policy") is { } policy and ("freeze" or "ignore" or "demote")
+        configuration.NoQuorumPolicy is ("freeze" or "ignore" or "demote") and var policy
             ? $"with no-quorum-policy = {policy}, a node without quorum keeps running its resources, so watchdog fencing would be unsafe" : null;
 
     /// <summary>Returns true if a majority remains after the loss of any one voter. Otherwise a single failure would

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 
 namespace Ha.InformationBase.Readiness;
 
@@ -36,9 +36,6 @@ public sealed record ResourceReadiness(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool FailsCheck = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string? LocalState = null)
 {
-    /// <summary>The name of the node attribute.</summary>
-    public const string Attribute = "#readiness";
-
     /// <summary>The digest of a file that does not exist.</summary>
     public const string Missing = "missing";
 
@@ -50,7 +47,7 @@ public sealed record ResourceReadiness(
     public static ResourceReadiness Ready { get; } = new(ReadinessStates.Ready);
 
     /// <summary>Reads and writes a node's entries.</summary>
-    public static NodeReport<ResourceReadiness> Report { get; } = new(Attribute, () => RecordJson.Default.Readiness);
+    public static NodeReport<ResourceReadiness> Report => AttributeKeys.Readiness;
 
     /// <summary>True if a problem is known.</summary>
     [JsonIgnore]

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -19,28 +19,9 @@ namespace Ha.InformationBase.Records;
 public sealed record ConditionRecord(
     string Key, string Code, string Subject, string Node, string Severity, long Since, string Cause, string Text,
     string Next, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Triggers = null)
+    : OptionRecord<ConditionRecord>
 {
-    /// <summary>The prefix of the cluster option.</summary>
-    public const string Prefix = JsonRecords.Prefix + "condition-";
-
-    private string Option => JsonRecords.NameOf(Prefix, Key);
-
-    /// <summary>Returns the stored records.</summary>
-    public static ValueList<ConditionRecord> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option);
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static ConditionRecord? Parse(string? text) =>
-        JsonRecords.Parse(text, RecordJson.Default.ConditionRecord) is { Since: >= 0 and < 1L << 37 } one ? one : null;
-
-    /// <summary>Returns the change that stores this record. It is rejected if it is committed a second time.</summary>
-    public CibChange.SetProperty Store(Configuration seen) => new(
-        Option, JsonSerializer.Serialize(this, RecordJson.Default.ConditionRecord), "", seen.Property(Option) ?? "");
-
-    /// <summary>Returns the change that removes this record. The change has the record as its expected value.</summary>
-    public CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option) ?? "");
-
     /// <summary>True if the change stores or removes a condition.</summary>
     public static bool IsSetBy(CibChange change) =>
-        change is CibChange.SetProperty set && set.Name.StartsWith(Prefix, StringComparison.Ordinal);
+        change is CibChange.SetProperty set && RecordKeys.Conditions.Includes(set.Name);
 }

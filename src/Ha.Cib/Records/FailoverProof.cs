@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 
@@ -15,15 +15,9 @@ namespace Ha.InformationBase.Records;
 public sealed record FailoverProof(
     string Service, long At, SortedDictionary<string, string> Digests, bool HasFailed = false)
 {
-    /// <summary>The cluster option with all proofs.</summary>
-    public const string Option = JsonRecords.Prefix + "failover-proofs";
-
-    /// <summary>Returns the proofs, or null if the text has none.</summary>
-    public static List<FailoverProof>? Parse(string? text) => JsonRecords.Parse(text, TestRunJson.Default.Proofs);
-
     /// <summary>Returns the stored proofs by service.</summary>
     public static ValueMap<FailoverProof> AllOf(Configuration configuration) =>
-        (Parse(configuration.Property(Option)) ?? []).DistinctBy(one => one.Service)
+        (RecordKeys.FailoverProofs.Of(configuration) ?? []).DistinctBy(one => one.Service)
             .ToValueMap(one => one.Service, one => one);
 
     /// <summary>Returns the change that clears the failures of the tested services, and adds proofs for some.</summary>
@@ -50,7 +44,7 @@ public sealed record FailoverProof(
     {
         var kept = proofs.Where(one => ServiceSet.Of(cib.Configuration, one.Service) is not null)
             .DistinctBy(one => one.Service).ToList();
-        return new(Option, kept is [] ? null : JsonSerializer.Serialize(kept, TestRunJson.Default.Proofs), "");
+        return new(RecordKeys.FailoverProofs.Name, kept is [] ? null : RecordKeys.FailoverProofs.Format(kept), "");
     }
 
     private static SortedDictionary<string, string> DigestsOf(Cib cib, ServiceSet set)
@@ -64,7 +58,7 @@ public sealed record FailoverProof(
             ["fencing"] = DigestOf(
                 [.. DeviceTargets.Enabled(configuration).Select(TextOf), .. levels, $"{configuration.IsFencingEnabled}"]),
             ["nodes"] = DigestOf(configuration.Nodes.Select(node => node.Name)),
-            ["version"] = DigestOf(cib.Status.Nodes.Select(node => node.Attributes.EffectiveValue(NodeVersions.Attribute))
+            ["version"] = DigestOf(cib.Status.Nodes.Select(node => node.Attributes.EffectiveValue(AttributeKeys.Version.Name))
                 .OfType<string>().Distinct()),
         };
     }
@@ -74,5 +68,5 @@ public sealed record FailoverProof(
         ' ', primitive.Parameters.EffectiveValues().Where(pair => !SecretChecks.IsSecret(pair.Key)));
 
     private static string DigestOf(IEnumerable<string> lines) =>
-        JsonRecords.NameOf("", string.Join('\n', lines.Order(StringComparer.Ordinal)));
+        JsonRecords.Digest(string.Join('\n', lines.Order(StringComparer.Ordinal)));
 }

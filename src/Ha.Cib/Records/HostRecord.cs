@@ -1,5 +1,4 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -23,34 +22,9 @@ public sealed record DuplicateHost(string Node, string Host, long At, bool WasMe
 /// <param name="Duplicate">The last host that was kept out; null if there was none.</param>
 public sealed record HostRecord(
     string Node, uint NodeId, string Host, long Since, IReadOnlyList<string> EarlierBoots, IReadOnlyList<long> Crashes,
-    DuplicateHost? Duplicate)
+    DuplicateHost? Duplicate) : OptionRecord<HostRecord>
 {
-    /// <summary>The prefix of the cluster option, which ends with the node's name.</summary>
-    public const string Prefix = JsonRecords.Prefix + "host-";
-
-    /// <summary>Returns the stored records.</summary>
-    public static ValueList<HostRecord> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, Parse, one => Prefix + one.Node);
-
     /// <summary>Returns the record of a node, or null if it has none.</summary>
     public static HostRecord? Of(Configuration configuration, string node, uint nodeId) =>
-        Parse(configuration.Property(Prefix + node)) is { } record && record.NodeId == nodeId ? record : null;
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static HostRecord? Parse(string? text) => JsonRecords.Parse(text, HostRecordJson.Default.HostRecord);
-
-    /// <summary>Returns the change that stores this record, unless the stored one has changed meanwhile.</summary>
-    public CibChange.SetProperty Store(Configuration seen) =>
-        Remove(seen) with { Value = JsonSerializer.Serialize(this, HostRecordJson.Default.HostRecord) };
-
-    /// <summary>Returns the change that removes this record, unless it has changed meanwhile.</summary>
-    public CibChange.SetProperty Remove(Configuration seen) =>
-        new(Prefix + Node, null, "", seen.Property(Prefix + Node) ?? "");
+        RecordKeys.Hosts.Of(configuration, node) is { } record && record.NodeId == nodeId ? record : null;
 }
-
-// The property names are a stored format.
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(HostRecord))]
-internal sealed partial class HostRecordJson : JsonSerializerContext;

@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Ha.InformationBase.Checks;
-using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 
 namespace Ha.InformationBase.Records;
@@ -19,35 +18,12 @@ public static class JsonRecords
     /// <summary>Returns true if an option has the reserved prefix.</summary>
     public static bool Includes(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>Returns an option name for a key, which may be too long for one or contain any character.</summary>
-    internal static string NameOf(string prefix, string key) =>
-        prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)), 0, 8);
-
-    /// <summary>Returns the readable records whose names start with a prefix. A record under another's name is left
-    /// out, because its owner could never remove it.</summary>
-    internal static ValueList<T> ReadAll<T>(
-        Configuration configuration, string prefix, Func<string?, T?> parse, Func<T, string> nameOf)
-        where T : class
-    {
-        // Several actors call this after every commit, and there can be hundreds of other records.
-        var records = new List<T>();
-        foreach (var set in configuration.Properties)
-        {
-            foreach (var pair in set.Id.StartsWith(CibChange.LivePrefix, StringComparison.Ordinal) ? set.Values : [])
-            {
-                if (pair.Name.StartsWith(prefix, StringComparison.Ordinal) && parse(pair.Value) is { } record
-                    && nameOf(record) == pair.Name)
-                {
-                    records.Add(record);
-                }
-            }
-        }
-
-        return [.. records];
-    }
+    /// <summary>Returns a part of an option's name for a key, which may be too long or contain any character.</summary>
+    internal static string Digest(string key) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)), 0, 8);
 
     /// <summary>Returns the record, or null if the text is not one.</summary>
-    internal static T? Parse<T>(string? text, JsonTypeInfo<T> type)
+    public static T? Parse<T>(string? text, JsonTypeInfo<T> type)
         where T : class
     {
         try
@@ -69,6 +45,7 @@ public static class JsonRecords
 [JsonSerializable(typeof(CheckRecord))]
 [JsonSerializable(typeof(ConditionRecord))]
 [JsonSerializable(typeof(DoubleRun))]
+[JsonSerializable(typeof(HostRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
 [JsonSerializable(typeof(Procedure))]
 [JsonSerializable(typeof(StoreInUse))]

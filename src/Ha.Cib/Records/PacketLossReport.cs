@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -5,9 +6,6 @@ namespace Ha.InformationBase.Records;
 /// <summary>A node's report of the peers to which the network loses so many packets that connections break.</summary>
 public static class PacketLossReport
 {
-    /// <summary>The transient node attribute that holds the peers' names, separated by spaces.</summary>
-    public const string Attribute = "#packet-loss";
-
     /// <summary>True if the paths from a node to all other members lose packets, and a path between two of those does
     /// not. Two nodes can tell at which end the fault is only by a third party.</summary>
     public static bool IsAtFault(Cib cib, string node)
@@ -38,6 +36,5 @@ public static class PacketLossReport
     private static bool IsLossy(NodeState one, NodeState other) =>
         PeersOf(one).Contains(other.Name) || PeersOf(other).Contains(one.Name);
 
-    private static string[] PeersOf(NodeState state) =>
-        state.Attributes.FindFirst(Attribute)?.Value?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+    private static string[] PeersOf(NodeState state) => AttributeKeys.PacketLoss.WordsOf(state);
 }

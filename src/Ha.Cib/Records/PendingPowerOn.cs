@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Ha.InformationBase.Model;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Records;
 
@@ -13,22 +12,4 @@ namespace Ha.InformationBase.Records;
 /// <param name="HasOneSupply">True if a running target shows that its only device is on.</param>
 public sealed record PendingPowerOn(
     string Target, string Devices, string Executor, long RequestedAt, long DueAt, bool HasOneSupply)
-{
-    /// <summary>The prefix of the cluster option, which ends with the target's name.</summary>
-    public const string Prefix = JsonRecords.Prefix + "power-on-";
-
-    /// <summary>Returns the stored records.</summary>
-    public static ValueList<PendingPowerOn> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, Parse, one => Prefix + one.Target);
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static PendingPowerOn? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.PendingPowerOn);
-
-    /// <summary>Returns the change that stores this record.</summary>
-    public CibChange.SetProperty Store() =>
-        new(Prefix + Target, JsonSerializer.Serialize(this, RecordJson.Default.PendingPowerOn), "");
-
-    /// <summary>Returns the change that removes this record, unless it has been replaced meanwhile.</summary>
-    public CibChange.SetProperty Remove(Configuration seen) =>
-        new(Prefix + Target, null, "", seen.Property(Prefix + Target) ?? "");
-}
+    : OptionRecord<PendingPowerOn>;

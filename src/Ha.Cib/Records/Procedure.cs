@@ -1,6 +1,6 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -35,11 +35,8 @@ public static class ProcedureStates
 public sealed record Procedure(
     string Kind, string Resource, string Node, string Phase, string Id = "", string State = ProcedureStates.Running,
     string StartedBy = "", string Reason = "", long StartedAt = 0, long ChangedAt = 0, long TimeoutSeconds = 0,
-    bool IsForced = false, string Error = "", int Code = 0, SortedDictionary<string, string>? Values = null)
+    bool IsForced = false, string Error = "", int Code = 0, SortedDictionary<string, string>? Values = null) : OptionRecord<Procedure>
 {
-    /// <summary>The prefix of the cluster option.</summary>
-    public const string Prefix = JsonRecords.Prefix + "procedure-";
-
     /// <summary>The phase of a procedure that waits for a time, and the value with that time.</summary>
     public const string Scheduled = "scheduled", DueAt = "at";
 
@@ -56,11 +53,9 @@ public sealed record Procedure(
     public long? StartsAt => (State, Phase) is (ProcedureStates.Running, Scheduled)
         && long.TryParse(Value(DueAt), CultureInfo.InvariantCulture, out var at) ? at : null;
 
-    private string Option => JsonRecords.NameOf(Prefix, Key);
-
     /// <summary>Returns the stored procedures, the oldest first.</summary>
-    public static ValueList<Procedure> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option)
+    public static new ValueList<Procedure> AllOf(Configuration configuration) =>
+        OptionRecord<Procedure>.AllOf(configuration)
             .OrderBy(one => one.StartedAt).ThenBy(one => one.Key, StringComparer.Ordinal).ToValueList();
 
     /// <summary>Returns the active procedures, except those that are only scheduled.</summary>
@@ -71,9 +66,6 @@ public sealed record Procedure(
     public static Procedure? RunningStop(Cib cib) => AllOf(cib.Configuration).FirstOrDefault(one =>
         one is { IsActive: true, Kind: ProcedureNames.ClusterStop or ProcedureNames.ClusterDissolve });
 
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static Procedure? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.Procedure);
-
     /// <summary>Returns one of the <see cref="Values"/>, or an empty string.</summary>
     public string Value(string name) => Values?.GetValueOrDefault(name) ?? "";
 
@@ -83,11 +75,4 @@ public sealed record Procedure(
     /// <summary>Returns the procedure with one of its <see cref="Values"/> replaced.</summary>
     public Procedure With(string name, params IEnumerable<string> words) =>
         this with { Values = new(Values ?? [], StringComparer.Ordinal) { [name] = string.Join(' ', words) } };
-
-    /// <summary>Returns the change that stores this record. It is rejected if the stored one has changed.</summary>
-    public CibChange.SetProperty Store(Configuration seen) =>
-        Remove(seen) with { Value = JsonSerializer.Serialize(this, RecordJson.Default.Procedure) };
-
-    /// <summary>Returns the change that removes this record. It is rejected if the stored one has changed.</summary>
-    public CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option) ?? "");
 }

@@ -17,6 +17,9 @@ public enum RecordScope
 /// <param name="Lifetime">When it is removed, for display.</param>
 public sealed record RecordKind(RecordScope Scope, string Pattern, string Owner, string Lifetime)
 {
+    /// <summary>The lifetime of a record that nothing removes.</summary>
+    public const string Permanent = "permanent";
+
     /// <summary>True for a cluster option that plans depend on. An export keeps it, so that <c>ha simulate</c> agrees
     /// with the cluster.</summary>
     public bool AffectsPlans { get; init; }
@@ -30,9 +33,14 @@ public sealed record RecordKind(RecordScope Scope, string Pattern, string Owner,
     /// <summary>True for a transient attribute that a witness may set on itself.</summary>
     public bool IsWritableByWitness { get; init; }
 
-    /// <summary>Returns the kinds of an owner's transient node attributes.</summary>
-    public static IEnumerable<RecordKind> Attributes(string owner, params IEnumerable<string> patterns) =>
-        patterns.Select(pattern => new RecordKind(RecordScope.Node, pattern, owner, "until the node's daemon restarts"));
+    /// <summary>Returns the kind of a cluster option, with a parser that returns null for a bad text.</summary>
+    public static RecordKind Option(
+        string pattern, string owner, string lifetime, Func<string, object?>? read = null) =>
+        new(RecordScope.Cluster, pattern, owner, lifetime) { IsReadable = text => read is null || read(text) != null };
+
+    /// <summary>Returns the kind of a transient node attribute.</summary>
+    public static RecordKind Attribute(string owner, string pattern) =>
+        new(RecordScope.Node, pattern, owner, "until the node's daemon restarts");
 }
 
 /// <summary>A record in the CIB. <c>Node</c> is empty for a cluster option.</summary>

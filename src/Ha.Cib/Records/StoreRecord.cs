@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -22,41 +23,30 @@ public sealed record StoreRecord(string Id, long Epoch, string[] Holders, string
 /// <param name="Url">The value of <see cref="StoreWitness.Option"/> when the record was created.</param>
 public sealed record StoreInUse(string Id, string Url)
 {
-    /// <summary>The name of the cluster option.</summary>
-    public const string Option = JsonRecords.Prefix + "witness-store";
-
     /// <summary>Returns the cluster's record, or null if it uses no store now.</summary>
-    public static StoreInUse? Of(Configuration configuration) => Parse(configuration.Property(Option));
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static StoreInUse? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.StoreInUse);
+    public static StoreInUse? Of(Configuration configuration) => RecordKeys.WitnessStore.Of(configuration);
 
     /// <summary>Returns the change that ends the use of a store.</summary>
-    public static CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option));
+    public static CibChange.SetProperty Remove(Configuration seen) =>
+        new(RecordKeys.WitnessStore.Name, null, "", seen.Property(RecordKeys.WitnessStore.Name));
 
     /// <summary>Returns the change that begins the use of this record.</summary>
-    public CibChange.SetProperty Store() =>
-        new(Option, JsonSerializer.Serialize(this, RecordJson.Default.StoreInUse), "", Seen: "");
+    public CibChange.SetProperty Store() => new(RecordKeys.WitnessStore.Name, RecordKeys.WitnessStore.Format(this), "", Seen: "");
 }
 
 /// <summary>The transient node attribute with a node's last test of the store: a problem, or the epoch in which the
 /// test passed. It is a stored format.</summary>
 public static class StoreReport
 {
-    /// <summary>The name of the attribute.</summary>
-    public const string Attribute = "#witness-store";
-
     private const string Passed = "ok ";
 
     /// <summary>Returns the value for a test that has passed.</summary>
     public static string Pass(long epoch) => FormattableString.Invariant($"{Passed}{epoch}");
 
     /// <summary>True if a node has found in this epoch that it could claim the record.</summary>
-    public static bool HasPassed(NodeState? node, long epoch) => TextOf(node) == Pass(epoch);
+    public static bool HasPassed(NodeState? node, long epoch) => AttributeKeys.WitnessStore.TextOf(node) == Pass(epoch);
 
     /// <summary>Returns why a node cannot use the store, as a clause, or null.</summary>
-    public static string? ProblemOf(NodeState? node) =>
-        TextOf(node) is { } text && !text.StartsWith(Passed, StringComparison.Ordinal) ? text : null;
-
-    private static string? TextOf(NodeState? node) => node?.Attributes.FindFirst(Attribute)?.Value;
+    public static string? ProblemOf(NodeState? node) => AttributeKeys.WitnessStore.TextOf(node) is { } text
+        && !text.StartsWith(Passed, StringComparison.Ordinal) ? text : null;
 }

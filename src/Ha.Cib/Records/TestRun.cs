@@ -1,6 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ha.InformationBase.Model;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Records;
 
@@ -67,12 +66,8 @@ public sealed record TestStep(
 public sealed record TestRun(
     string StartedBy, long StartedAt, long Revision, bool HasOutages, IReadOnlyList<TestStep> Steps,
     IReadOnlyList<string> NotTested, IReadOnlyList<TestedHost> Hosts, string Verdict = TestRun.Running,
-    long EndedAt = 0, IReadOnlyList<string>? NotRestored = null)
+    long EndedAt = 0, IReadOnlyList<string>? NotRestored = null) : OptionRecord<TestRun>
 {
-    /// <summary>The cluster options with the last run of each mode. A scheduled run without outages must not replace
-    /// the report of a full one.</summary>
-    public const string Option = JsonRecords.Prefix + "cluster-test", OptionWithoutOutages = Option + "-without-outages";
-
     /// <summary>The value of the procedure that has the run.</summary>
     public const string ValueName = "run";
 
@@ -81,13 +76,11 @@ public sealed record TestRun(
 
     /// <summary>The stored form.</summary>
     [JsonIgnore]
-    public string Json => JsonSerializer.Serialize(this, TestRunJson.Default.TestRun);
+    public string Json => RecordKeys.TestRuns.Format(this);
 
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static TestRun? Parse(string? text) => JsonRecords.Parse(text, TestRunJson.Default.TestRun);
-
-    /// <summary>Returns the change that keeps this run as the last one.</summary>
-    public CibChange.SetProperty Store() => new(HasOutages ? Option : OptionWithoutOutages, Json, "");
+    /// <summary>Returns the end of the option's name. A scheduled run without outages must not replace the report of a
+    /// full one.</summary>
+    public static string SuffixOf(bool hasOutages) => hasOutages ? "" : "-without-outages";
 }
 
 // The property names are a stored format.

@@ -1,5 +1,4 @@
-using System.Runtime.CompilerServices;
-using System.Text.Json;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -45,14 +44,8 @@ public sealed record ThirdPartyReport(
     string[] Own, string[] Known, bool Answers, string[] Peers, string? Steady = null, bool LosesPings = false,
     string? Gateway = null, bool ServesNobody = false)
 {
-    /// <summary>The name of the node attribute.</summary>
-    public const string Attribute = "#third-parties";
-
-    private static readonly ConditionalWeakTable<string, StrongBox<ThirdPartyReport?>> s_parsed = [];
-
     /// <summary>Returns a node's report, or null if it has published none.</summary>
-    public static ThirdPartyReport? Of(NodeState? node) => node?.Attributes.FindFirst(Attribute)?.Value is { } text
-        ? s_parsed.GetValue(text, one => new(JsonRecords.Parse(one, RecordJson.Default.ThirdPartyReport))).Value : null;
+    public static ThirdPartyReport? Of(NodeState? node) => AttributeKeys.ThirdParties.Of(node);
 
     /// <summary>Returns what the reports show about a node. Silent third parties count against it only if a peer still
     /// reaches them, or if it has lost a peer too. Otherwise they may just have been switched off.</summary>
@@ -89,7 +82,4 @@ public sealed record ThirdPartyReport(
             is (GatewayStates.Silent or GatewayStates.NoRoute, GatewayStates.Answers)
             or (GatewayStates.NoRoute, GatewayStates.NeverAnswered)
         select node.Name;
-
-    /// <summary>Returns the value of the attribute.</summary>
-    public string ToText() => JsonSerializer.Serialize(this, RecordJson.Default.ThirdPartyReport);
 }

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Ha.InformationBase.Model;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Records;
 
@@ -10,23 +9,4 @@ namespace Ha.InformationBase.Records;
 /// <param name="Asker">The node that has asked.</param>
 /// <param name="Error">The agent's message.</param>
 public sealed record UnreadableStatus(string Device, string Target, string Asker, string Error)
-{
-    /// <summary>The prefix of the cluster option.</summary>
-    public const string Prefix = JsonRecords.Prefix + "unreadable-status-";
-
-    private string Option => JsonRecords.NameOf(Prefix, $"{Device} {Target}");
-
-    /// <summary>Returns the stored records.</summary>
-    public static ValueList<UnreadableStatus> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option);
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static UnreadableStatus? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.UnreadableStatus);
-
-    /// <summary>Returns the change that stores this record.</summary>
-    public CibChange.SetProperty Store() =>
-        new(Option, JsonSerializer.Serialize(this, RecordJson.Default.UnreadableStatus), "");
-
-    /// <summary>Returns the change that removes this record.</summary>
-    public CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option) ?? "");
-}
+    : OptionRecord<UnreadableStatus>;

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -11,17 +11,9 @@ namespace Ha.InformationBase.Records;
 /// <param name="At">When the host was back, in Unix seconds.</param>
 public sealed record WatchdogProof(string Node, string Driver, string Host, long At)
 {
-    /// <summary>The cluster option with all proofs.</summary>
-    public const string Option = JsonRecords.Prefix + "watchdog-proofs";
-
-    /// <summary>The transient attribute with the driver that a node relies on. Release 1.1 publishes none.</summary>
-    public const string DriverAttribute = "#ha-watchdog-driver";
-
-    /// <summary>Returns the proofs, or null if the text has none.</summary>
-    public static List<WatchdogProof>? Parse(string? text) => JsonRecords.Parse(text, TestRunJson.Default.Watchdogs);
-
     /// <summary>Returns the driver that a node relies on, or null if it has published none.</summary>
-    public static string? DriverOf(NodeState? state) => state?.Attributes.EffectiveValue(DriverAttribute);
+    public static string? DriverOf(NodeState? state) =>
+        state?.Attributes.EffectiveValue(AttributeKeys.WatchdogDriver.Name);
 
     /// <summary>True if a node has a proof for its present driver and machine.</summary>
     public static bool Covers(Cib cib, NodeState state) => AllOf(cib).Any(proof =>
@@ -41,9 +33,9 @@ public sealed record WatchdogProof(string Node, string Driver, string Host, long
                 .Where(proof => proof.Node != node && cib.Configuration.Nodes.Any(one => one.Name == proof.Node)),
             new(node, driver, HostIdentity.In(cib.Status.Find(node)?.Incarnation)?.Text ?? "", now),
         ];
-        return new(Option, JsonSerializer.Serialize(proofs, TestRunJson.Default.Watchdogs), "");
+        return new(RecordKeys.WatchdogProofs.Name, RecordKeys.WatchdogProofs.Format(proofs), "");
     }
 
     private static IEnumerable<WatchdogProof> AllOf(Cib cib) =>
-        (Parse(cib.Configuration.Property(Option)) ?? []).OfType<WatchdogProof>();
+        (RecordKeys.WatchdogProofs.Of(cib.Configuration) ?? []).OfType<WatchdogProof>();
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Records;
@@ -10,15 +10,10 @@ namespace Ha.InformationBase.Records;
 /// <param name="Target">The node. The device may be right about other nodes.</param>
 /// <param name="Outlet">A digest of the settings that chose the machine. A device that was pointed at another one has
 /// given no wrong answer yet, and could not prove itself while its target is down. Empty stands for any.</param>
-public sealed record WrongDevice(string Device, string Target, string Outlet = "")
+public sealed record WrongDevice(string Device, string Target, string Outlet = "") : OptionRecord<WrongDevice>
 {
-    /// <summary>The prefix of the cluster option.</summary>
-    public const string Prefix = JsonRecords.Prefix + "wrong-device-";
-
     // A new password or timeout corrects nothing.
     private static readonly string[] s_addressParameters = ["ip", "ipaddr", "ipport", "plug", "port", "uuid", "target"];
-
-    private string Option => JsonRecords.NameOf(Prefix, $"{Device} {Target}");
 
     /// <summary>Returns the record for a device as it is configured now.</summary>
     public static WrongDevice Of(Primitive device, string target)
@@ -26,16 +21,12 @@ public sealed record WrongDevice(string Device, string Target, string Outlet = "
         var parameters = device.Parameters.EffectiveValues();
         var words = s_addressParameters.Select(parameters.GetValueOrDefault)
             .Append(DeviceTargets.MappedValue(parameters, target) ?? target);
-        return new(device.Id, target, JsonRecords.NameOf("", string.Join('\n', words)));
+        return new(device.Id, target, JsonRecords.Digest(string.Join('\n', words)));
     }
 
     /// <summary>True unless the device has been pointed at another machine since.</summary>
     public bool HasSameOutlet(Configuration configuration) => Outlet.Length == 0
         || DeviceTargets.Enabled(configuration).All(device => device.Id != Device || Of(device, Target) == this);
-
-    /// <summary>Returns the stored records.</summary>
-    public static ValueList<WrongDevice> AllOf(Configuration configuration) =>
-        JsonRecords.ReadAll(configuration, Prefix, Parse, one => one.Option);
 
     /// <summary>Returns the IDs of the devices that are wrong about a node.</summary>
     public static ValueList<string> About(Configuration configuration, string target) =>
@@ -43,14 +34,4 @@ public sealed record WrongDevice(string Device, string Target, string Outlet = "
         .. AllOf(configuration).Where(one => one.Target == target && one.HasSameOutlet(configuration))
             .Select(one => one.Device),
     ];
-
-    /// <summary>Returns the record, or null if the text is not one.</summary>
-    public static WrongDevice? Parse(string? text) => JsonRecords.Parse(text, RecordJson.Default.WrongDevice);
-
-    /// <summary>Returns the change that stores this record.</summary>
-    public CibChange.SetProperty Store() =>
-        new(Option, JsonSerializer.Serialize(this, RecordJson.Default.WrongDevice), "");
-
-    /// <summary>Returns the change that removes this record.</summary>
-    public CibChange.SetProperty Remove(Configuration seen) => new(Option, null, "", seen.Property(Option) ?? "");
 }

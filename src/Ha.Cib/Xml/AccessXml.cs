@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml;
@@ -46,8 +47,8 @@ internal static class AccessXml
         // Fall back to root as the admin: if no access option names a user, every member of haclient has full access.
         return
         [
-            new NameValue("access-admins", admins.Count == 0 ? "root" : string.Join(", ", admins), acls.Origin),
-            .. viewers.Count == 0 ? (NameValue[])[] : [new NameValue("access-viewers", string.Join(", ", viewers), acls.Origin)],
+            new NameValue(OptionKeys.AccessAdmins.Name, admins.Count == 0 ? "root" : string.Join(", ", admins), acls.Origin),
+            .. viewers.Count == 0 ? (NameValue[])[] : [new NameValue(OptionKeys.AccessViewers.Name, string.Join(", ", viewers), acls.Origin)],
         ];
     }
 

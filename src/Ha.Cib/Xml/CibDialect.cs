@@ -1,4 +1,5 @@
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 
 namespace Ha.InformationBase.Xml;
 
@@ -37,18 +38,6 @@ public static class EmulatedPacemaker
 /// Pacemaker 3.0.2.</summary>
 public static class OptionNames
 {
-    private static readonly (string New, string Old)[] s_options =
-    [
-        ("fencing-enabled", "stonith-enabled"),
-        ("fencing-action", "stonith-action"),
-        ("fencing-timeout", "stonith-timeout"),
-        ("fencing-max-attempts", "stonith-max-attempts"),
-        ("fencing-watchdog-timeout", "stonith-watchdog-timeout"),
-        ("fencing-reaction", "fence-reaction"),
-        ("stop-removed-resources", "stop-orphan-resources"),
-        ("cancel-removed-actions", "stop-orphan-actions"),
-    ];
-
     // Pacemaker 1.1 names that 3.0 does not accept.
     private static readonly (string New, string Old)[] s_ancient =
     [
@@ -60,20 +49,18 @@ public static class OptionNames
 
     /// <summary>Returns the Pacemaker 2.1 name of a cluster option.</summary>
     public static string ToPacemaker21(string option) =>
-        Array.Find(s_options, pair => pair.New == option) is { Old: not null } found ? found.Old : option;
+        PropertyCatalog.Cluster.FirstOrDefault(known => known.Name == option)?.Alias ?? option;
 
     /// <summary>Returns the Pacemaker 3.0 name of a cluster option from any version, including 1.0, which used
     /// underscores instead of dashes.</summary>
     public static string ToPacemaker3(string option)
     {
         var dashed = option.Replace('_', '-');
-        return Array.Find(s_options, pair => pair.Old == dashed) is { New: not null } found ? found.New
-            : Array.Find(s_ancient, pair => pair.Old == dashed) is { New: not null } ancient ? ancient.New
-            : PropertyCatalog.Cluster.Any(known => known.Name == dashed) ? dashed
-            : option;
+        return PropertyCatalog.Cluster.FirstOrDefault(known => known.Name == dashed || known.Alias == dashed)?.Name
+            ?? Array.Find(s_ancient, pair => pair.Old == dashed).New ?? option;
     }
 
     /// <summary>Returns the Pacemaker 2.1 spelling of a cluster option's value.</summary>
     public static string? ValueForPacemaker21(string option, string? value) =>
-        option == "no-quorum-policy" && value == "fence" ? "suicide" : value;
+        option == OptionKeys.NoQuorumPolicy.Name && value == "fence" ? "suicide" : value;
 }

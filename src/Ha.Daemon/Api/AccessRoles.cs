@@ -1,4 +1,5 @@
 using Ha.Api;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
@@ -28,7 +29,8 @@ internal static class AccessRoles
     /// <summary>The cluster options that assign roles, highest role first.</summary>
     public static IReadOnlyList<(string Option, AccessRole Role)> Options { get; } =
     [
-        ("access-admins", AccessRole.Admin), ("access-operators", AccessRole.Operator), ("access-viewers", AccessRole.Viewer),
+        (OptionKeys.AccessAdmins.Name, AccessRole.Admin), (OptionKeys.AccessOperators.Name, AccessRole.Operator),
+        (OptionKeys.AccessViewers.Name, AccessRole.Viewer),
     ];
 
     /// <summary>Returns the role of a socket client.</summary>
@@ -61,7 +63,7 @@ internal static class AccessRoles
         CibChange.SetMeta { Name: "target-role" or RestartRequests.Attribute } => AccessRole.Operator,
         CibChange.SetMeta set when set.Name.StartsWith(BalancerReport.DrainedPrefix, StringComparison.Ordinal) =>
             AccessRole.Operator,
-        CibChange.SetAttribute { Name: "standby", IsPermanent: true } => AccessRole.Operator,
+        CibChange.SetAttribute { Name: AttributeName.Standby, IsPermanent: true } => AccessRole.Operator,
         CibChange.SetProperty set when Acknowledgment.Of(set) is not null => AccessRole.Operator,
         _ => AccessRole.Admin,
     };

@@ -3,6 +3,7 @@ using Ha.Actors.Replication;
 using Ha.Api.Procedures.ClusterTests;
 using Ha.Daemon.HostChecks;
 using Ha.Daemon.Settings;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -32,7 +33,7 @@ internal sealed class HostInventory(
         var system = host.Read("/etc/os-release").Split('\n')
             .FirstOrDefault(line => line.StartsWith("PRETTY_NAME=", StringComparison.Ordinal))?.Split('=', 2)[1].Trim('"');
         return new(Host: new TestedHost(
-            settings.Name, cib.Status.Find(settings.Name)?.Attributes.EffectiveValue(NodeVersions.Attribute) ?? "",
+            settings.Name, cib.Status.Find(settings.Name)?.Attributes.EffectiveValue(AttributeKeys.Version.Name) ?? "",
             SafeText.Of($"{system ?? "Linux"}, kernel {host.Read("/proc/sys/kernel/osrelease").Trim()}"),
             host.Read("/sys/fs/selinux/enforce").Trim() switch { "1" => "enforcing", "0" => "permissive", _ => "disabled" },
             await PackagesOf([.. members, .. FencingDevices.All(cib.Configuration)])));

@@ -10,6 +10,7 @@ using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents.BuiltIn;
@@ -267,7 +268,7 @@ internal sealed class EventLog
             return [New("config", $"{principal} {verb} {key}{ReasonSuffix(set.Reason)}")];
         }
 
-        if (set.Name.StartsWith(Procedure.Prefix, StringComparison.Ordinal) && Procedure.Parse(set.Value) is { } next)
+        if (RecordKeys.Procedures.Includes(set.Name) && Procedure.Parse(set.Value) is { } next)
         {
             return TextOf(principal, Procedure.Parse(set.Seen), next) is not { } text ? []
                 : [New("config", text + ReasonSuffix(set.Reason)) with { Code = $"procedure-{next.State}", Node = next.Node, Resource = next.Resource }];
@@ -372,10 +373,10 @@ internal sealed class EventLog
 
     private static string Describe(CibChange.SetAttribute set) => (set.Name, set.Value) switch
     {
-        ("standby", null) => $"undrained {set.Node} (took it out of standby)",
-        ("standby", _) when BooleanText.IsTrue(set.Value) => $"drained {set.Node} (put it in standby)",
-        ("maintenance", null) => $"took {set.Node} out of maintenance mode",
-        ("maintenance", _) => $"put {set.Node} into maintenance mode",
+        (AttributeName.Standby, null) => $"undrained {set.Node} (took it out of standby)",
+        (AttributeName.Standby, _) when BooleanText.IsTrue(set.Value) => $"drained {set.Node} (put it in standby)",
+        (AttributeName.Maintenance, null) => $"took {set.Node} out of maintenance mode",
+        (AttributeName.Maintenance, _) => $"put {set.Node} into maintenance mode",
         (Ha.Policy.Live.ShutdownLocks.Attribute, null) => $"released the shutdown locks of {set.Node}",
         (Ha.Policy.Live.ShutdownLocks.Attribute, { } locks) =>
             $"recorded a shutdown-lock for {string.Join(", ", locks.Split(' ').Skip(1))}, which will not start on another node while {set.Node} is shut down and the lock lasts",

@@ -1,16 +1,17 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ha.Actors.Reports;
 using Ha.Api.Replies;
 using Ha.Health.Facts;
 using Ha.Health.Migrations;
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Daemon.Events;
 
 /// <summary>An event that one node observed outside the log. Its JSON form is stored in a file and in the node
-/// attribute <see cref="Attribute"/>, so its property names are a format.</summary>
+/// attribute <see cref="AttributeKeys.LocalEvent"/>, so its property names are a format.</summary>
 /// <param name="Id">A number that is unique for the observing node: the time in microseconds.</param>
 /// <param name="Kind">The event's kind.</param>
 /// <param name="Node">The node that the event concerns.</param>
@@ -18,10 +19,6 @@ namespace Ha.Daemon.Events;
 /// <param name="Text">The description.</param>
 internal sealed record LocalRecord(long Id, string Kind, string Node, string Resource, string Text)
 {
-    /// <summary>The transient node attribute through which a node commits a record, so that every node adds it to its
-    /// history. Older releases store the attribute and ignore it.</summary>
-    public const string Attribute = NodeRecords.LocalEvent;
-
     /// <summary>See <see cref="EventReply.Code"/>.</summary>
     public string? Code { get; init; }
 
@@ -30,23 +27,14 @@ internal sealed record LocalRecord(long Id, string Kind, string Node, string Res
     public DateTimeOffset At => DateTimeOffset.UnixEpoch.AddTicks(Id * TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Returns the record that a change commits, or null if it commits no valid one.</summary>
-    public static LocalRecord? Of(CibChange change)
-    {
-        try
-        {
-            return change is CibChange.SetAttribute { Name: Attribute, IsPermanent: false, Value: { } text }
-                && JsonSerializer.Deserialize(text, LocalJson.Default.LocalRecord) is { Id: > 0 and < 1L << 56 } record
-                ? record : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    public static LocalRecord? Of(CibChange change) =>
+        change is CibChange.SetAttribute { IsPermanent: false } set && set.Name == AttributeKeys.LocalEvent.Name
+        && JsonRecords.Parse(set.Value, LocalJson.Default.LocalRecord) is { Id: > 0 and < 1L << 56 } record
+            ? record : null;
 
     /// <summary>Returns the change that commits this record.</summary>
     public CibChange ToChange(string self) => new CibChange.SetAttribute(
-        self, Attribute, JsonSerializer.Serialize(this, LocalJson.Default.LocalRecord), IsPermanent: false, "");
+        self, AttributeKeys.LocalEvent.Name, JsonSerializer.Serialize(this, LocalJson.Default.LocalRecord), IsPermanent: false, "");
 
     /// <summary>Returns the event for <c>ha events</c>.</summary>
     public EventReply ToEvent(string observer, long number) => new()

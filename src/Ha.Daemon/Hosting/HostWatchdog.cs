@@ -1,6 +1,7 @@
 using Ha.Actors.Fencing;
 using Ha.Daemon.Settings;
 using Ha.Hocon;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Resources.Watchdog;
 
@@ -24,8 +25,7 @@ internal static class HostWatchdog
             return diagnostics.Items;
         }
 
-        var option = configuration.Properties.SelectMany(set => set.Values).First(pair =>
-            pair.Name == WatchdogPromise.Option);
+        var option = OptionKeys.FencingWatchdogTimeout.Find(configuration)!.Value;
         var at = new Position(option.Origin.File ?? "", option.Origin.Line, option.Origin.Column);
         if (settings.Watchdog is null)
         {

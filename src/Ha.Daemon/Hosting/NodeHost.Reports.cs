@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Ha.Actors.Membership;
 using Ha.Actors.Reports;
 using Ha.Daemon.Api;
 using Ha.Daemon.HostChecks;
@@ -7,8 +6,8 @@ using Ha.Daemon.Web;
 using Ha.Engine;
 using Ha.Health.Records;
 using Ha.Health.Sources;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Records;
 using Ha.Resources.Linux;
 
 namespace Ha.Daemon.Hosting;
@@ -31,9 +30,10 @@ internal sealed partial class NodeHost
         HostSources.Links,
         HostSources.PacketLoss,
         new ReportSource.Known(
-            FailingAlerts.Attribute, view => FailingAlerts.TextOf(_deliveries.Failing(view.Cib.Configuration.Alerts))),
+            AttributeKeys.FailingAlerts.Name, view => _deliveries.Failing(view.Cib.Configuration.Alerts) is [_, ..] ids
+                ? AttributeKeys.FailingAlerts.Format(ids) : null),
         new ReportSource.Known(WebRecords.UrlAttribute, _ => _webUrl),
-        new ReportSource.Known(WatchdogProof.DriverAttribute, view =>
+        new ReportSource.Known(AttributeKeys.WatchdogDriver.Name, view =>
             WatchdogPromise.IsUsable(view.Cib.Configuration) && !Witnesses.Contains(view.Cib.Configuration, view.Self)
                 ? _watchdog?.Feeder.Driver.Name : null),
         RotationSource() with { Interval = s_reportInterval },
@@ -52,7 +52,7 @@ internal sealed partial class NodeHost
     }
 
     // A server that listens on a virtual IP is meant to run only on the node that has it.
-    private ReportSource.Known ListenerSource() => new(NodeRecords.Listeners, view => string.Join(
+    private ReportSource.Known ListenerSource() => new(AttributeKeys.Listeners.Name, view => string.Join(
         "; ", from listener in (Listener?[])[_metrics?.Listener, _health, _webUi]
               where listener is { Problem: not null } && !(listener.LacksAddress
                   && VirtualAddresses.HoldersOf(view.Cib.Configuration, listener.Address.Address).Any())
@@ -60,18 +60,18 @@ internal sealed partial class NodeHost
 
     // A danger is looked at more often, so that its condition ends soon after the repair.
     private static ReportSource.Observed StorageSource() => new(
-        NodeRecords.UnsafeStorage,
+        AttributeKeys.UnsafeStorage.Name,
         view => Task.Run(() => ChangeInspection.DangerToStorage(view.Cib.Configuration, view.Self)))
     {
         IsNeeded = view => !Witnesses.Contains(view.Cib.Configuration, view.Self)
-            && (ReportRules.Published(view, NodeRecords.UnsafeStorage) is not null
+            && (ReportRules.Has(view, AttributeKeys.UnsafeStorage)
                 || s_hasStorage.Of(view.Cib.Configuration)),
         Interval = TimeSpan.FromMinutes(5),
         PauseAfter = danger => danger is null ? null : s_reportInterval,
     };
 
     private ReportSource.Known RotationSource() =>
-        new(NodeKeyRules.RotationAttribute, _ => _link is EmbeddedLink { IsRotationUnfinished: true } ? "true" : null);
+        new(AttributeKeys.KeyRotation.Name, _ => _link is EmbeddedLink { IsRotationUnfinished: true } ? "true" : null);
 
     private ReportSource.Known ClockSource() => new(ClockConditions.Attribute, view =>
     {
@@ -80,7 +80,7 @@ internal sealed partial class NodeHost
         return ClockConditions.ReportOf(view.Cib, view.Self, offset);
     });
 
-    private ReportSource.Observed PacemakerSource() => new(NodeRecords.Pacemaker, _ => Task.Run(() =>
+    private ReportSource.Observed PacemakerSource() => new(AttributeKeys.Pacemaker.Name, _ => Task.Run(() =>
         PacemakerCheck.Competes(_settings.IsEmbedded, new HostReader()) ? PacemakerFiles.PathOf("crm_attribute") : null));
 
     private ReportSource.Observed CertificateSource()
@@ -88,14 +88,14 @@ internal sealed partial class NodeHost
         var watch = new Lazy<CertificateWatch>(
             () => new(new WebCertificate(_settings, TimeProvider.System), TimeProvider.System, Warn));
         var isUsed = _settings.Page.Listen is not null || _settings.Metrics is { Listen: not null, IsEncrypted: true };
-        return new(NodeRecords.Certificate, _ => Task.Run(() => watch.Value.Check())) { IsNeeded = _ => isUsed };
+        return new(AttributeKeys.Certificate.Name, _ => Task.Run(() => watch.Value.Check())) { IsNeeded = _ => isUsed };
     }
 
     private ReportSource.Known TakeoverSource()
     {
         var isTakenOver = !_settings.IsEmbedded
             && File.Exists(PacemakerFiles.TakeoverRecordIn(_settings.StateDirectory));
-        return new(NodeRecords.Takeover, view => isTakenOver && view.Cib.Revision == 0 ? "true" : null);
+        return new(AttributeKeys.Takeover.Name, view => isTakenOver && view.Cib.Revision == 0 ? "true" : null);
     }
 
     // Root may also use the blocks that the file system reserves.

@@ -30,7 +30,7 @@ internal sealed class DowntimeTracker
         }
 
         _known = configuration;
-        var isAllStopped = BooleanText.IsTrue(configuration.Property("stop-all-resources"));
+        var isAllStopped = configuration.StopsAllResources;
         var left = _places.Keys.ToHashSet(StringComparer.Ordinal);
         foreach (var top in configuration.Resources)
         {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.Health.Records;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Daemon.Web;
 
@@ -73,18 +74,9 @@ internal static class WebTokenRecords
         return records;
     }
 
-    private static WebTokenSet? Parse(string? text)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(text ?? "null", TokenRecordJson.Default.WebTokenSet) is { } set
-                && set.Tokens.All(one => one is not null) && set.Revocations.All(one => one is not null) ? set : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    private static WebTokenSet? Parse(string? text) =>
+        JsonRecords.Parse(text, TokenRecordJson.Default.WebTokenSet) is { } set
+        && set.Tokens.All(one => one is not null) && set.Revocations.All(one => one is not null) ? set : null;
 }
 
 [JsonSourceGenerationOptions(

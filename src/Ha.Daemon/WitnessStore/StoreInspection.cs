@@ -3,6 +3,7 @@ using Ha.Actors.WitnessStore;
 using Ha.Daemon.Settings;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -23,7 +24,7 @@ internal static class StoreInspection
         var probe = new StoreProbe(
             new S3Store(settings.OpenSecrets(), settings.Proxy(isDaemon: false)), url, $"ha-check.test-{settings.Name}",
             RandomNumberGenerator.GetHexString(16));
-        var origin = configuration.Properties.FindFirst(StoreWitness.Option)!.Value.Origin;
+        var origin = OptionKeys.WitnessStore.Find(configuration)!.Value.Origin;
         var (at, diagnostics) = (new Position(origin.File ?? "", origin.Line, origin.Column), new DiagnosticList());
         var problem = await probe.TestConditions();
         if (problem.StartsWith(StoreProbe.Unsuitable, StringComparison.Ordinal))

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Databases.Settings;
 
@@ -20,18 +21,8 @@ public sealed record ParameterTiming(
 public sealed record PendingParameter(string Node, string Name, string Wanted, string Used, string Rejection = "")
 {
     /// <summary>Parses the cluster option <see cref="DatabaseNames.Parameters"/>.</summary>
-    public static List<PendingParameter> Parse(string? text)
-    {
-        try
-        {
-            return string.IsNullOrEmpty(text) ? []
-                : JsonSerializer.Deserialize(text, ParameterJson.Default.ListPendingParameter) ?? [];
-        }
-        catch (JsonException)
-        {
-            return [];
-        }
-    }
+    public static List<PendingParameter> Parse(string? text) =>
+        string.IsNullOrEmpty(text) ? [] : JsonRecords.Parse(text, ParameterJson.Default.ListPendingParameter) ?? [];
 
     /// <summary>Returns the value of that option.</summary>
     public static string TextOf(IEnumerable<PendingParameter> all) => all.ToList() is [_, ..] list

@@ -192,7 +192,7 @@ internal static class HealthRules
 
     /// <summary>True if the whole cluster is in maintenance mode.</summary>
     public static bool IsInMaintenance(Cib cib) =>
-        BooleanText.IsTrue(cib.Configuration.Property("maintenance-mode"));
+        cib.Configuration.IsInMaintenance;
 
     /// <summary>True if a witness's daemon is connected to this node.</summary>
     public static bool IsWitnessOnline(ReplicaView view, string witness) => view.Epoch is EpochState.Active active

@@ -4,6 +4,7 @@ using Ha.Actors.Reports;
 using Ha.Hocon;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -31,9 +32,6 @@ internal static class FeatureLevels
     /// <summary>The first level at which <c>ha:vip</c> reads a prefix length in its parameter ip, and at which the
     /// built-in agents read every spelling of a duration or a boolean.</summary>
     public const int ParameterForms = 5;
-
-    /// <summary>The transient node attribute with a daemon's level.</summary>
-    public const string Attribute = NodeVersions.LevelAttribute;
 
     /// <summary>The cluster option with the committed level.</summary>
     public const string Option = JsonRecords.Prefix + "feature-level";
@@ -139,8 +137,8 @@ internal static class FeatureLevels
 
     /// <summary>Returns the level of a node's daemon, or null if it has not reported yet. A daemon publishes its level
     /// before its version, so one with only a version is older than all levels.</summary>
-    public static int? PublishedBy(NodeState node) => Parse(node.Attributes.FindFirst(Attribute)?.Value)
-        ?? (node.Attributes.FindFirst(NodeVersions.Attribute) is null ? null : 0);
+    public static int? PublishedBy(NodeState node) => Parse(AttributeKeys.FeatureLevel.TextOf(node))
+        ?? (node.Attributes.FindFirst(AttributeKeys.Version.Name) is null ? null : 0);
 
     // 1.1 would fail the resource as misconfigured. Remove this in 1.3.
     private static bool IsNewSpelling(string name, string value) => name switch

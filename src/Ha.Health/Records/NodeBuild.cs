@@ -2,6 +2,7 @@ using System.Reflection;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
@@ -11,8 +12,6 @@ namespace Ha.Health.Records;
 /// attribute.</summary>
 internal static class NodeBuild
 {
-    private const string Attribute = NodeVersions.Attribute;
-
     /// <summary>The version of this build, without the commit hash.</summary>
     public static string Version =>
         typeof(NodeBuild).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
@@ -25,7 +24,7 @@ internal static class NodeBuild
         {
             foreach (var pair in set.Values)
             {
-                if (pair.Name == Attribute)
+                if (pair.Name == AttributeKeys.Version.Name)
                 {
                     return pair.Value ?? "";
                 }
@@ -40,14 +39,14 @@ internal static class NodeBuild
     /// <remarks>The time zone goes first, because it affects the first plan.</remarks>
     public static IEnumerable<ReportSource> Sources(string version) =>
     [
-        new ReportSource.Known(ClusterTimeZone.Attribute, _ => ClusterTimeZone.OfHost),
-        new ReportSource.Known(FeatureLevels.Attribute, _ => $"{FeatureLevels.Current}"),
+        new ReportSource.Known(AttributeKeys.TimeZone.Name, _ => ClusterTimeZone.OfHost),
+        new ReportSource.Known(AttributeKeys.FeatureLevel.Name, _ => $"{FeatureLevels.Current}"),
 
         // The other nodes take a version without a level for a very old release.
         new ReportSource.Known(
-            Attribute, view => ReportRules.Published(view, FeatureLevels.Attribute) is null ? null : version),
+            AttributeKeys.Version.Name, view => ReportRules.Has(view, AttributeKeys.FeatureLevel) ? version : null),
         new ReportSource.OfCoordinator(FeatureLevels.Option, FeatureLevels.PendingRise),
         new ReportSource.OfCoordinator(NewResources.Option, view => NewResources.PendingUpdate(view.Cib)),
-        new ReportSource.OfCoordinator(CheckRecord.Prefix, view => CheckRecord.PendingRemoval(view.Cib)),
+        new ReportSource.OfCoordinator(RecordKeys.Checks.Name, view => CheckRecord.PendingRemoval(view.Cib)),
     ];
 }

@@ -1,12 +1,10 @@
 using System.IO.Enumeration;
 using Ha.Actors.Membership;
-using Ha.Actors.Reports;
 using Ha.Databases;
 using Ha.Databases.Promotion;
 using Ha.Health.Sources;
-using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
 using Ha.InformationBase.Xml.Layout;
@@ -16,14 +14,12 @@ using static Ha.InformationBase.Records.RecordKind;
 
 namespace Ha.Health.Records;
 
-/// <summary>Declares the cluster options and node attributes that hold internal state. Pacemaker's tools, the export,
+/// <summary>Lists the cluster options and node attributes that hold internal state. Pacemaker's tools, the export,
 /// attribute alerts and <c>ha records</c> consult it.</summary>
 /// <remarks>Promotion scores, <c>readable-*</c>, fail counts and <c>standby</c> are public, and so are not
 /// records.</remarks>
 internal static class RecordRegistry
 {
-    private const string Permanent = "permanent";
-
     private static readonly string[] s_databaseAttributes =
     [
         "position", "question", "note", "takeover", DatabaseNames.Primary, DatabaseNames.Lag, DatabaseNames.RejectedBy,
@@ -38,79 +34,17 @@ internal static class RecordRegistry
     /// <summary>All kinds. The first one that matches a name counts.</summary>
     public static IReadOnlyList<RecordKind> Kinds { get; } =
     [
-        Option(MemberList.Option, "the membership", Permanent) with
-        {
-            AffectsPlans = true, IsReadable = text => MemberList.Parse(text) is not null,
-        },
-        Option(PatchLock.Option, "'ha node patch'", "until the patch ends") with
-        {
-            AffectsPlans = true, IsReadable = text => PatchLock.Parse(text) is not null,
-        },
-        Option(FeatureLevels.Option, "the coordinator", Permanent) with
-        {
-            IsReadable = text => FeatureLevels.Parse(text) is not null,
-        },
-        Option(ClockCorrection.Option, "'ha cluster sync-clock'", Permanent) with
-        {
-            AffectsPlans = true, IsReadable = text => ClockCorrection.Parse(text) is not null,
-        },
-        Option(PendingPowerOn.Prefix + "*", "fencing", "until the host is switched on") with
-        {
-            IsReadable = text => PendingPowerOn.Parse(text) is not null,
-        },
-        Option(WrongDevice.Prefix + "*", "fencing", "until the device reports the node as on, or gets another plug") with
-        {
-            IsReadable = text => WrongDevice.Parse(text) is not null,
-        },
-        Option(UnreadableStatus.Prefix + "*", "fencing", "until the device answers, or is no longer asked") with
-        {
-            IsReadable = text => UnreadableStatus.Parse(text) is not null,
-        },
-        Option(StoreInUse.Option, "the witness store", "while both nodes can use the store") with
-        {
-            IsReadable = text => StoreInUse.Parse(text) is not null,
-        },
-        Option(TestRun.Option + "*", "'ha test cluster'", "until the next test") with
-        {
-            IsReadable = text => TestRun.Parse(text) is not null,
-        },
-        Option(FailoverProof.Option, "'ha test cluster'", Permanent) with
-        {
-            IsReadable = text => FailoverProof.Parse(text) is not null,
-        },
-        Option(WatchdogProof.Option, "'ha test cluster'", Permanent) with
-        {
-            IsReadable = text => WatchdogProof.Parse(text) is not null,
-        },
-        Option(AdminEpoch.Option, "'ha takeover'", Permanent) with
-        {
-            IsReadable = text => AdminEpoch.Parse(text) is not null,
-        },
+        .. RecordKeys.Kinds,
+        .. AttributeKeys.Kinds,
+        Option(MemberList.Option, "the membership", Permanent, MemberList.Parse) with { AffectsPlans = true },
+        Option(PatchLock.Option, "'ha node patch'", "until the patch ends", PatchLock.Parse) with { AffectsPlans = true },
+        Option(FeatureLevels.Option, "the coordinator", Permanent, text => FeatureLevels.Parse(text)),
+        Option(ClockCorrection.Option, "'ha cluster sync-clock'", Permanent, text => ClockCorrection.Parse(text)) with { AffectsPlans = true },
+        Option(AdminEpoch.Option, "'ha takeover'", Permanent, text => AdminEpoch.Parse(text)),
         Option(CibLayout.Option, "cibadmin and 'ha takeover'", Permanent) with { IsReadable = CibLayout.IsReadable },
-        Option(HostRecord.Prefix + "*", "the membership", "until the node is removed") with
-        {
-            IsReadable = text => HostRecord.Parse(text) is not null,
-        },
-        Option(CheckRecord.Prefix + "*", "a resource's check", "until the check is removed") with
-        {
-            IsReadable = text => CheckRecord.Parse(text) is not null,
-        },
-        Option(ConditionRecord.Prefix + "*", "the coordinator", "until the condition ends") with
-        {
-            IsReadable = text => ConditionRecord.Parse(text) is not null,
-        },
-        Option(Acknowledgment.Prefix + "*", "'ha conditions ack'", "until the condition ends") with
-        {
-            IsReadable = text => Acknowledgment.Parse(text) is not null,
-        },
-        Option(Procedure.Prefix + "*", "a procedure", "for an hour after its end, or a day after a failure") with
-        {
-            IsReadable = text => Procedure.Parse(text) is not null,
-        },
         Option(NewResources.Option, "the scheduler", "until the new resources have run") with { AffectsPlans = true },
         Option(WebRecords.TokenPrefix + "*", "'ha token'", Permanent),
         Option(OptionSets.Prefix + "*", "crm_attribute", Permanent) with { IsWritable = true },
-        .. NodeRecords.Kinds,
         .. Attributes("alerts", CibChange.AlertCursorAttribute),
         .. Attributes("the web UI", WebRecords.UrlAttribute),
         .. Attributes("'ha cluster leave'", ShutdownRules.LeavingAttribute),
@@ -122,7 +56,7 @@ internal static class RecordRegistry
         .. Attributes("the scheduler", DampenedValues.Prefix + "*", "last-failure-*#streak*").Select(kind => kind with { IsWritable = true }),
         .. Attributes("the scheduler", ShutdownLocks.Attribute).Select(kind => kind with { Lifetime = "until the node returns" }),
         .. Attributes("a load balancer", "#director-*"),
-        .. Attributes("the daemon", ResourceReadiness.Attribute, RemoteChecks.Attribute, ClockConditions.Attribute),
+        .. Attributes("the daemon", ClockConditions.Attribute),
         .. Attributes("a procedure", RestartRequests.NodePrefix + "*"),
         .. Attributes("a database agent", SwitchoverAnswer.Prefix + "*", Finding.Prefix + "*"),
         .. Attributes(
@@ -232,6 +166,6 @@ internal static class RecordRegistry
         ];
     }
 
-    private static RecordKind Option(string pattern, string owner, string lifetime) =>
-        new(RecordScope.Cluster, pattern, owner, lifetime);
+    private static IEnumerable<RecordKind> Attributes(string owner, params IEnumerable<string> patterns) =>
+        patterns.Select(pattern => Attribute(owner, pattern));
 }

@@ -1,4 +1,4 @@
-using Ha.InformationBase.Records;
+using Ha.InformationBase.Keys;
 
 namespace Ha.Health.Sources;
 
@@ -13,7 +13,7 @@ internal static class AlertConditions
     public static IEnumerable<Condition> Of(HealthInput input) =>
         from state in input.Cib.Status.Nodes
         where state.IsProcessUp == true
-        from alert in FailingAlerts.Of(state)
+        from alert in AttributeKeys.FailingAlerts.Of(state) ?? []
         where input.Cib.Configuration.Alerts.Any(one => one.Id == alert)
         select Undelivered.Of(
             alert, $"{state.Name} could not deliver the alert {alert}, so its recipients may not learn of an outage.",

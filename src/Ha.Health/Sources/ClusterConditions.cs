@@ -38,7 +38,7 @@ internal static class ClusterConditions
             yield return (HasStoppedService(input) ? Stopping : StopAll).Of(
                 "", $"No resource may run, because {cause}.", "ha cluster stop --cancel");
         }
-        else if (BooleanText.IsTrue(cib.Configuration.Property(ShutdownRules.StopAllOption)))
+        else if (cib.Configuration.StopsAllResources)
         {
             yield return StopAll.Of(
                 "", "No resource may run, because the cluster option stop-all-resources is set.",

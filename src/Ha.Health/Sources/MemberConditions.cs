@@ -1,6 +1,7 @@
 using Ha.Actors.Membership;
 using Ha.Actors.Replication;
 using Ha.Health.Facts;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Health.Sources;
@@ -82,7 +83,7 @@ internal static class MemberConditions
     {
         var nodes = cib.Status.Nodes
             .Where(node => node is { IsMember: true, IsProcessUp: true })
-            .Where(node => node.Attributes.FindFirst(NodeKeyRules.RotationAttribute) is not null)
+            .Where(node => node.Attributes.FindFirst(AttributeKeys.KeyRotation.Name) is not null)
             .Select(node => node.Name).ToList();
         if (nodes.Count > 0)
         {

@@ -1,7 +1,7 @@
 using Ha.Actors.Replication;
-using Ha.Actors.Reports;
 using Ha.Health.Facts;
 using Ha.Health.Records;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 
@@ -133,7 +133,7 @@ internal static class NodeConditions
 
     private static IEnumerable<Condition> SecondManagers(Cib cib) =>
         from state in cib.Status.Nodes
-        let tool = state.Attributes.FindFirst(NodeRecords.Pacemaker)?.Value
+        let tool = AttributeKeys.Pacemaker.TextOf(state)
         where state.IsProcessUp == true && tool is not null
         select Pacemaker.Of(
             state.Name, $"Pacemaker is running on {state.Name} beside ha, and can start a second copy of a resource.",
@@ -141,7 +141,8 @@ internal static class NodeConditions
             + "Then run 'systemctl stop pacemaker' and 'systemctl mask pacemaker', in that order.");
 
     private static IEnumerable<Condition> Takeovers(Cib cib) =>
-        cib.Status.Nodes.Where(state => state.Attributes.FindFirst(NodeRecords.Takeover) != null).Take(1).Select(_ =>
+        cib.Status.Nodes.Where(state => state.Attributes.FindFirst(AttributeKeys.Takeover.Name) != null)
+            .Take(1).Select(_ =>
             Takeover.Of("", "The takeover from Pacemaker is unfinished, so nothing manages the resources.", "Run 'ha takeover' on all nodes."));
 
     private static IEnumerable<Condition> FullDisks(Cib cib) =>
@@ -155,7 +156,7 @@ internal static class NodeConditions
 
     private static IEnumerable<Condition> Certificates(Cib cib) =>
         from state in cib.Status.Nodes
-        let problem = state.Attributes.FindFirst(NodeRecords.Certificate)?.Value
+        let problem = AttributeKeys.Certificate.TextOf(state)
         where problem is not null && state is { IsMember: true, IsProcessUp: true }
         select Certificate.Of(
             state.Name, $"On {state.Name}, the TLS certificate {problem}. The web UI or the metrics endpoint uses it.",
@@ -163,7 +164,7 @@ internal static class NodeConditions
 
     private static IEnumerable<Condition> Listeners(Cib cib) =>
         from state in cib.Status.Nodes
-        let problem = state.Attributes.FindFirst(NodeRecords.Listeners)?.Value
+        let problem = AttributeKeys.Listeners.TextOf(state)
         where problem is not null && state is { IsMember: true, IsProcessUp: true }
         select Listener.Of(
             state.Name, $"The daemon on {state.Name} cannot listen on {problem}. It keeps trying.",

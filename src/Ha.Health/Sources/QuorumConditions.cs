@@ -2,6 +2,7 @@ using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Health.Alerts;
 using Ha.Health.Facts;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -91,7 +92,8 @@ internal static class QuorumConditions
             .ToDictionary(state => state.Name, StringComparer.Ordinal);
         return others.Values
             .SelectMany(
-                state => LinkReport.PeersOf(state).Where(others.ContainsKey), (one, peer) => Sorted(one.Name, peer))
+                state => AttributeKeys.LinkDown.WordsOf(state).Where(others.ContainsKey),
+                (one, peer) => Sorted(one.Name, peer))
             .Distinct()
             .Select(link => OfLink(
                 link,

@@ -1,5 +1,5 @@
-using Ha.Actors.Reports;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Health.Sources;
@@ -20,7 +20,7 @@ internal static class SafetyConditions
         .. from found in UnsafeSettings.Of(input.Cib.Configuration).DistinctBy(one => one.Code)
            select Setting.Of(found.Code, $"The configuration is unsafe: {found.Message}.", $"ha help {found.Code}"),
         .. from node in input.Cib.Status.Nodes
-           let text = node.Attributes.EffectiveValue(NodeRecords.UnsafeStorage)
+           let text = node.Attributes.EffectiveValue(AttributeKeys.UnsafeStorage.Name)
            where node.IsProcessUp == true && text is not null
            select Host.Of(node.Name, $"{node.Name} endangers the cluster's data: {text}.", $"Run 'ha check' on {node.Name}."),
     ];

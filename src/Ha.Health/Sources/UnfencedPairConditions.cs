@@ -1,4 +1,5 @@
 using Ha.Actors.Replication;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -16,7 +17,7 @@ internal static class UnfencedPairConditions
 
     // Each node that was alone reports. Nothing ran twice before the later of them continued.
     public static IEnumerable<Condition> Of(HealthInput input) =>
-        from report in input.Cib.Status.Nodes.Select(DoubleRun.Of).OfType<DoubleRun>()
+        from report in input.Cib.Status.Nodes.Select(AttributeKeys.DoubleRun.Of).OfType<DoubleRun>()
             .OrderByDescending(one => one.Since).Take(1)
         where input.Now - report.Until < ShownSeconds
         select RanTwice.Of(

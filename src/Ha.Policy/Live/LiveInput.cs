@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
 using Ha.Policy.Scheduling;
@@ -20,7 +21,6 @@ internal static class LiveInput
     public const string PromoteAfterRestart = "promote-after-restart";
 
     private const string Shutdown = "shutdown";
-    private const string StartupProbes = "enable-startup-probes";
     private const string FailureRecord = "_last_failure_0";
 
     /// <summary>Returns the CIB in the form that <see cref="Scheduler"/> expects.</summary>
@@ -29,7 +29,7 @@ internal static class LiveInput
         var overrides = OverridesOf(cib);
         cib = WithoutLapsedMaintenance(Witnesses.HiddenFrom(MemberList.WithStartupFencingDefault(cib)));
         cib = AgentHandover.WithOldAgents(cib);
-        var isStartupFencing = IsStartupFencing(cib.Configuration);
+        var isStartupFencing = OptionKeys.StartupFencing.Of(cib.Configuration);
         var nodes = new List<NodeState>(cib.Status.Nodes.Count);
         foreach (var state in cib.Status.Nodes)
         {
@@ -95,13 +95,13 @@ internal static class LiveInput
             // With too few votes left, no node can have one, but the resources must still be managed.
             var isThere = cib.Status.Nodes.Any(state => WatchdogPromise.Of(state) is not null)
                 || !WatchdogPromise.ToleratesOneFailure(WatchdogPromise.VotesOf(cib));
-            values.Add(new NameValue("have-watchdog", isThere ? "true" : "false"));
+            values.Add(new NameValue(OptionKeys.HaveWatchdog.Name, isThere ? "true" : "false"));
         }
 
         // Resources outlive a restart of the daemon, but their history does not. Only a probe finds them again.
-        if (BooleanText.IsFalse(cib.Configuration.Property(StartupProbes)))
+        if (!OptionKeys.EnableStartupProbes.Of(cib.Configuration))
         {
-            values.Add(new NameValue(StartupProbes, "true"));
+            values.Add(new NameValue(OptionKeys.EnableStartupProbes.Name, "true"));
         }
 
         // The set with the ID cib-bootstrap-options takes precedence over the configuration file.
@@ -328,7 +328,4 @@ internal static class LiveInput
 
         return false;
     }
-
-    private static bool IsStartupFencing(Configuration configuration) =>
-        !BooleanText.IsFalse(configuration.Property("startup-fencing"));
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
-using Ha.Policy.Scheduling.Unpack;
 
 namespace Ha.Policy.Live;
 
@@ -61,7 +61,7 @@ public static class ShutdownLocks
     // Returns the time of the node's shutdown, and the resources that are locked to it.
     private static (long Since, List<Primitive> Resources) Of(Cib cib, Node node, long now)
     {
-        if (!BooleanText.IsTrue(cib.Configuration.Property("shutdown-lock")) || cib.Status.Find(node.Name) is not { } state)
+        if (!OptionKeys.ShutdownLock.Of(cib.Configuration) || cib.Status.Find(node.Name) is not { } state)
         {
             return (0, []);
         }
@@ -69,7 +69,7 @@ public static class ShutdownLocks
         var stored = Stored(node)?.Split(' ') ?? [];
         var leavesAt = state is { IsMember: true, IsProcessUp: true } ? Time(state.Attributes.EffectiveValue("shutdown")) : 0;
         var since = leavesAt > 0 ? leavesAt : Time(stored.FirstOrDefault());
-        var limit = ValueText.Milliseconds(cib.Configuration.Property("shutdown-lock-limit"), 0) / 1000;
+        var limit = (long)OptionKeys.ShutdownLockLimit.Of(cib.Configuration).TotalSeconds;
         if (since == 0 || (limit > 0 && now > since + limit) || cib.Status.Fencing.Any(record =>
             record is { State: FencingState.Succeeded, Action: not "on" } && record.Target == node.Name && record.CompletedAt >= since))
         {

@@ -1,4 +1,5 @@
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
@@ -31,7 +32,7 @@ public static class FencingDevices
     };
 
     /// <summary>The default timeout of a fencing action.</summary>
-    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan DefaultTimeout = OptionKeys.FencingTimeout.Default;
 
     /// <summary>Returns the <see cref="ConfiguredAttempts"/> that the cluster can rely on; see
     /// <see cref="WrongDeviceRules"/>.</summary>
@@ -198,7 +199,7 @@ public static class FencingDevices
     public static TimeSpan TimeoutOf(string action, ValueMap<string> parameters, Configuration configuration) =>
         TimeoutOf(
             action, parameters,
-            Seconds(configuration.Property("fencing-timeout") ?? configuration.Property("stonith-timeout"))
+            Seconds(OptionKeys.FencingTimeout.TextOf(configuration))
                 is { Ticks: > 0 } common ? common : DefaultTimeout);
 
     /// <summary>Returns the number of attempts for an action, from <c>pcmk_ACTION_retries</c>: 1 to 10, and 2 by

@@ -245,7 +245,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
 
                 break;
             case FaultKind.Drain:
-                Propose(name, new CibChange.SetAttribute(name, "standby", random.Next(2) == 0 ? "on" : null, true, ""));
+                Propose(name, new CibChange.SetAttribute(name, AttributeName.Standby, random.Next(2) == 0 ? "on" : null, true, ""));
                 break;
             case FaultKind.TargetRole:
                 Propose(name, new CibChange.SetMeta(resource, "target-role", random.Next(2) == 0 ? "Stopped" : null, ""));
@@ -255,7 +255,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
                 Propose(name, new CibChange.RequestMove(resource, random.Next(3) == 0 ? null : to, "", Seconds));
                 break;
             case FaultKind.Maintenance:
-                Propose(name, new CibChange.SetProperty("maintenance-mode", random.Next(2) == 0 ? "true" : null, ""));
+                Propose(name, new CibChange.SetProperty(MaintenanceRules.Option, random.Next(2) == 0 ? "true" : null, ""));
                 break;
             case FaultKind.TakeBack:
                 foreach (var change in UndoChanges())
@@ -293,8 +293,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, Func<Random, Confi
     /// run again.</summary>
     public IEnumerable<CibChange> UndoChanges() =>
     [
-        new CibChange.SetProperty("maintenance-mode", null, ""),
-        .. cluster.Hosts.Select(host => new CibChange.SetAttribute(host.Name, "standby", null, true, "")),
+        new CibChange.SetProperty(MaintenanceRules.Option, null, ""),
+        .. cluster.Hosts.Select(host => new CibChange.SetAttribute(host.Name, AttributeName.Standby, null, true, "")),
         .. s_resources.Select(id => new CibChange.SetMeta(id, "target-role", null, "")),
     ];
 

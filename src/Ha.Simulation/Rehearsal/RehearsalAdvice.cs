@@ -122,7 +122,7 @@ public static class RehearsalAdvice
                 "Add a node, or give one node an extra vote");
         }
 
-        if (subject.Configuration.Property("no-quorum-policy") == "ignore")
+        if (subject.Configuration.NoQuorumPolicy == "ignore")
         {
             yield return new Advice(
                 "quorum-ignored", "the cluster", "With no-quorum-policy = ignore, both sides of a network partition keep running resources (split brain)",

@@ -295,7 +295,7 @@ public sealed class RehearsalRun
     private void SetStandby(string node, string? standby)
     {
         var asked = _cluster.Hosts.FirstOrDefault(host => host.View is { IsActive: true })?.Name ?? node;
-        _cluster.Propose(asked, $"ask-{_requests++}", new CibChange.SetAttribute(node, "standby", standby, true, ""));
+        _cluster.Propose(asked, $"ask-{_requests++}", new CibChange.SetAttribute(node, AttributeName.Standby, standby, true, ""));
     }
 
     private void ScheduleFaultStep(TimeSpan after, Action action)

@@ -69,11 +69,11 @@ public static class VirtualRouterChecks
                 "enable fencing and configure fence devices for all nodes, or set class = free, which lets VRRP move the virtual IPs to any node without fencing");
         }
 
-        if (router.Class == "fenced" && configuration.Property("no-quorum-policy") is "ignore" or "freeze")
+        if (router.Class == "fenced" && configuration.NoQuorumPolicy is "ignore" or "freeze")
         {
             diagnostics.Error(
                 "HA2152", PlaceOf(primitive, "class"), $"'{primitive.Id}': the agent parameter class = fenced guarantees that only one node has the virtual IPs, but "
-                + $"no-quorum-policy = {configuration.Property("no-quorum-policy")} breaks that guarantee, because resources keep running without quorum", "set no-quorum-policy = stop");
+                + $"no-quorum-policy = {configuration.NoQuorumPolicy} breaks that guarantee, because resources keep running without quorum", "set no-quorum-policy = stop");
         }
     }
 

@@ -1,6 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
-using Ha.Health.Records;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node;
@@ -12,9 +12,9 @@ public sealed class NodeBuildTests
     public async Task It_is_said_once_and_shown_while_builds_differ()
     {
         await using var node = await TestNode.Start();
-        var change = Assert.IsType<CibChange.SetAttribute>(ReportRules.Pending(node.View, NodeVersions.Attribute, "1.2.3"));
+        var change = Assert.IsType<CibChange.SetAttribute>(ReportRules.Pending(node.View, AttributeKeys.Version.Name, "1.2.3"));
         await node.Propose(change, "n1", TimeSpan.FromSeconds(1), CancellationToken.None);
-        Assert.Null(ReportRules.Pending(node.View, NodeVersions.Attribute, "1.2.3"));
+        Assert.Null(ReportRules.Pending(node.View, AttributeKeys.Version.Name, "1.2.3"));
         Assert.DoesNotContain("runs", (await CommandLine.Run(node, "status")).Out, StringComparison.Ordinal);
 
         await node.Propose(change with { Node = "n2", Value = "1.3.0" }, "n2", TimeSpan.FromSeconds(1), CancellationToken.None);
@@ -27,6 +27,6 @@ public sealed class NodeBuildTests
     {
         await using var node = await TestNode.Start();
         Assert.Null(ReportRules.Pending(
-            node.View with { Epoch = new EpochState.Inactive("x", false, TimeSpan.Zero) }, NodeVersions.Attribute, "1.2.3"));
+            node.View with { Epoch = new EpochState.Inactive("x", false, TimeSpan.Zero) }, AttributeKeys.Version.Name, "1.2.3"));
     }
 }

@@ -7,6 +7,7 @@ using Ha.Daemon.Hosts;
 using Ha.Daemon.Settings;
 using Ha.Engine;
 using Ha.Engine.Transport;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Node;
@@ -223,7 +224,7 @@ public sealed class WitnessTrustTests : IAsyncLifetime, IDisposable
         [
             ("forged-configuration", new CibChange.SetConfiguration(Cib.Empty.Configuration, "", null, "")),
             ("forged-start", new CibChange.RecordIntent("T1", [start], 0)),
-            ("allowed", new CibChange.SetAttribute("n3", DiskReport.Attribute, null, IsPermanent: false, "")),
+            ("allowed", new CibChange.SetAttribute("n3", AttributeKeys.DiskFull.Name, null, IsPermanent: false, "")),
         ];
         var appended = new System.Collections.Concurrent.ConcurrentQueue<string>();
         using var link = new EmbeddedLink("n3", EngineFiles.Of(SettingsOf("n3")));

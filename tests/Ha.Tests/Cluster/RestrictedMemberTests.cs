@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Apply;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Cluster;
@@ -18,7 +19,7 @@ public sealed class RestrictedMemberTests
         ["another's shutdown"] = new CibChange.LeaveNode("n2", 0),
         ["another's attribute"] = new CibChange.SetAttribute("n2", "shutdown", "1", IsPermanent: false, ""),
         ["permanent attribute"] = new CibChange.SetAttribute("n1", "maintenance", "true", IsPermanent: true, ""),
-        ["time zone"] = new CibChange.SetAttribute("n1", ClusterTimeZone.Attribute, "UTC", IsPermanent: false, ""),
+        ["time zone"] = new CibChange.SetAttribute("n1", AttributeKeys.TimeZone.Name, "UTC", IsPermanent: false, ""),
     };
 
     private readonly ReplicaWorld _world = new(1, 3, witness: 1);

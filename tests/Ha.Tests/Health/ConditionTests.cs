@@ -1,4 +1,3 @@
-using Ha.Actors.Membership;
 using Ha.Actors.Messaging;
 using Ha.Actors.Reports;
 using Ha.Api.Procedures;
@@ -9,6 +8,7 @@ using Ha.Health;
 using Ha.Health.Records;
 using Ha.Health.Sources;
 using Ha.InformationBase.Checks;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
@@ -31,11 +31,11 @@ public sealed class ConditionTests
         ["peer-problem/n2/no-heartbeat"] = new(
             world => world.PeerProblems = [new PeerProblem("n2", PeerProblemKind.NoHeartbeat, "silent")],
             world => world.PeerProblems = []),
-        ["link-down/n2/n3"] = Attribute(LinkReport.Attribute, "n2"),
+        ["link-down/n2/n3"] = Attribute(AttributeKeys.LinkDown.Name, "n2"),
         ["packet-loss/n3"] = Commands("transient n1 #packet-loss n3; transient n2 #packet-loss n3", "transient n2 #packet-loss n1"),
         ["ran-twice"] = new(
             world => world.Apply(new CibChange.SetAttribute(
-                "n1", DoubleRun.Attribute, new DoubleRun(world.Now - 9, world.Now, ["web"]).ToText(), false, "")),
+                "n1", AttributeKeys.DoubleRun.Name, AttributeKeys.DoubleRun.Format(new(world.Now - 9, world.Now, ["web"])), false, "")),
             world => world.Do("pass 600")),
         ["fencing-failed/n3"] = new(FailFencing, world => world.Do("confirm-off n3")),
         ["watchdog-missing/n3"] = File("fencing.power.targets = [n1, n2], cluster.properties.fencing-watchdog-timeout = 30s"),
@@ -44,7 +44,7 @@ public sealed class ConditionTests
             {
                 world.Configure("cluster.properties.fencing-watchdog-timeout = 30s");
                 world.Apply(WatchdogProof.AfterReset(world.Cib, "n3", "softdog", world.Now));
-                world.Do($"transient n3 {WatchdogPromise.Attribute} 36000; transient n3 {WatchdogProof.DriverAttribute} hpwdt");
+                world.Do($"transient n3 {WatchdogPromise.Attribute} 36000; transient n3 {AttributeKeys.WatchdogDriver.Name} hpwdt");
             },
             world => world.Apply(WatchdogProof.AfterReset(world.Cib, "n3", "hpwdt", world.Now))),
         ["witness-store-failed/n2"] = Store("timeout"),
@@ -55,7 +55,7 @@ public sealed class ConditionTests
             world => world.Apply(new UnreadableStatus("power", "n3", "n1", "no such plug").Store()),
             world => world.Apply(new UnreadableStatus("power", "n3", "n1", "").Remove(world.Cib.Configuration))),
         ["guest-on-other-hypervisor/a/n3"] = Wrong("a") with { More = "fencing { a.agent = fence_virsh, b.agent = fence_virsh }" },
-        ["sbd-failed/n3"] = Attribute(SbdReport.Attribute, "sbd is not running"),
+        ["sbd-failed/n3"] = Attribute(AttributeKeys.SbdProblem.Name, "sbd is not running"),
         ["node-not-unfenced/n3"] = new(FailUnfencing, world => world.Configure("")),
         ["node-about-to-reset/n2"] = Attribute(LateFencing.Attribute, "f1,n2,imminent,0,"),
         ["fencing-disabled"] = Option("fencing-enabled", "false"),
@@ -68,13 +68,13 @@ public sealed class ConditionTests
         ["host-restarting/n3"] = Host((record, now) => record with { Crashes = [now - 40, now - 20, now] }),
         ["node-drained/n3"] = Commands("attribute n3 standby on", "attribute n3 standby -"),
         ["node-maintenance/n3"] = Commands("attribute n3 maintenance true", "attribute n3 maintenance -"),
-        ["pacemaker-running/n3"] = Attribute(NodeRecords.Pacemaker, "true"),
-        ["takeover-unfinished"] = Attribute(NodeRecords.Takeover, "true"),
+        ["pacemaker-running/n3"] = Attribute(AttributeKeys.Pacemaker.Name, "true"),
+        ["takeover-unfinished"] = Attribute(AttributeKeys.Takeover.Name, "true"),
         ["host-clock-differs/n3"] = Attribute(ClockConditions.Attribute, "900"),
         ["cluster-clock-wrong"] = Commands("transient n1 #clock-offset 900; transient n2 #clock-offset 900; transient n3 #clock-offset 901", "property ha-record-clock-correction 900"),
-        ["disk-full/n3"] = Attribute(DiskReport.Attribute, "/var/lib/ha"),
-        ["certificate-expiry/n3"] = Attribute(NodeRecords.Certificate, "expired"),
-        ["listener-failed/n3"] = Attribute(NodeRecords.Listeners, "0.0.0.0:9664"),
+        ["disk-full/n3"] = Attribute(AttributeKeys.DiskFull.Name, "/var/lib/ha"),
+        ["certificate-expiry/n3"] = Attribute(AttributeKeys.Certificate.Name, "expired"),
+        ["listener-failed/n3"] = Attribute(AttributeKeys.Listeners.Name, "0.0.0.0:9664"),
         ["node-patching/n3"] = Option(PatchLock.Option, "n3 Running 9"),
         ["patch-failed/n3"] = Option(PatchLock.Option, "n3 Failed 9 apt failed"),
         ["resource-down/web"] = Commands("lose n2", "settle"),
@@ -105,19 +105,19 @@ public sealed class ConditionTests
         ["database-read-only/db"] = new(DemoteSite, world => world.Do("transient n2 postgresql-upstream-db Primary")),
         ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
-        ["node-keys-pending"] = new(AwaitKeys, world => world.Do($"transient n3 {NodeKeyRules.Attribute} c")),
-        ["key-rotation-unfinished"] = Attribute(NodeKeyRules.RotationAttribute, "true"),
+        ["node-keys-pending"] = new(AwaitKeys, world => world.Do($"transient n3 {AttributeKeys.NodeKey.Name} c")),
+        ["key-rotation-unfinished"] = Attribute(AttributeKeys.KeyRotation.Name, "true"),
         ["node-not-listed/n3"] = Option(MemberList.Option, Members(2)),
         ["balancer-down/lb/n2"] = Report(state: "failing"),
         ["server-failing/lb/a"] = Report(state: "failing"),
         ["balancer-degraded/lb/n2"] = Report(problem: "nft failed"),
         ["balancer-without-address/lb"] = Report(isActive: false),
         ["balancer-bypassed/lb/n2"] = new(Bypass, world => world.Configure("")) { More = Balancer },
-        ["alert-undelivered/log/n3"] = Attribute(FailingAlerts.Attribute, "[\"log\"]"),
+        ["alert-undelivered/log/n3"] = Attribute(AttributeKeys.FailingAlerts.Name, "[\"log\"]"),
         ["record-unreadable/redis-record-db"] = Option("redis-record-db", "garbage"),
         ["procedure-failed/cluster-stop"] = new(world => EndStop(world, "failed"), world => EndStop(world, "canceled")),
         ["setting-unsafe/HA2215"] = File("resources.twin { agent = \"ha:vip\", params.ip = 10.0.0.100, meta.target-role = Stopped }"),
-        ["host-unsafe/n3"] = Attribute(NodeRecords.UnsafeStorage, "fstab"),
+        ["host-unsafe/n3"] = Attribute(AttributeKeys.UnsafeStorage.Name, "fstab"),
         ["node-outdated/n3"] = Commands("property ha-record-feature-level 4; transient n3 #ha-feature-level 2", "transient n3 #ha-feature-level 4"),
     };
 
@@ -165,7 +165,7 @@ public sealed class ConditionTests
         world.Apply(new Acknowledgment("node-drained/n3").Store(""));
         Assert.Equal(("DEGRADED", null), (world.Status.State, PatchRules.WhyNotReady(world.Status)));
 
-        world.Do($"transient n2 {DiskReport.Attribute} /var");
+        world.Do($"transient n2 {AttributeKeys.DiskFull.Name} /var");
         Assert.NotNull(PatchRules.WhyNotReady(world.Status));
     }
 
@@ -247,11 +247,11 @@ public sealed class ConditionTests
 
     private static void Ping(HealthWorld world, bool answersLast) => Array.ForEach(["n1", "n3"], node => world.Apply(
         new CibChange.SetAttribute(
-            node, ThirdPartyReport.Attribute,
-            new ThirdPartyReport([], ["10.0.0.1"], node == "n1" || answersLast, []).ToText(), IsPermanent: false, "")));
+            node, AttributeKeys.ThirdParties.Name,
+            AttributeKeys.ThirdParties.Format(new([], ["10.0.0.1"], node == "n1" || answersLast, [])), IsPermanent: false, "")));
 
     private static Case Readiness(ResourceReadiness entry) => Attribute(
-        ResourceReadiness.Attribute, ResourceReadiness.Report.Store(
+        AttributeKeys.Readiness.Name, ResourceReadiness.Report.Store(
             "", ValueMap<ResourceReadiness>.Empty.SetItem("web", entry)).Value!);
 
     private static void Reach(HealthWorld world, string state)
@@ -306,13 +306,13 @@ public sealed class ConditionTests
         world =>
         {
             world.Set(StoreWitness.Option, "https://store.example/bucket");
-            world.Apply(new CibChange.SetAttribute("n2", StoreReport.Attribute, report, false, ""));
+            world.Apply(new CibChange.SetAttribute("n2", AttributeKeys.WitnessStore.Name, report, false, ""));
         },
         world =>
         {
             world.Apply(new StoreInUse("id", "https://store.example/bucket").Store());
-            world.Apply(new CibChange.SetAttribute("n1", StoreReport.Attribute, StoreReport.Pass(1), false, ""));
-            world.Apply(new CibChange.SetAttribute("n2", StoreReport.Attribute, StoreReport.Pass(1), false, ""));
+            world.Apply(new CibChange.SetAttribute("n1", AttributeKeys.WitnessStore.Name, StoreReport.Pass(1), false, ""));
+            world.Apply(new CibChange.SetAttribute("n2", AttributeKeys.WitnessStore.Name, StoreReport.Pass(1), false, ""));
         })
     { More = HealthWorld.Pair };
 
@@ -365,7 +365,7 @@ public sealed class ConditionTests
     private static void AwaitKeys(HealthWorld world)
     {
         Option(MemberList.Option, Members(3)).Raise(world);
-        world.Do($"transient n1 {NodeKeyRules.Attribute} a; transient n2 {NodeKeyRules.Attribute} b");
+        world.Do($"transient n1 {AttributeKeys.NodeKey.Name} a; transient n2 {AttributeKeys.NodeKey.Name} b");
     }
 
     private static string Members(int count) => new MemberList(

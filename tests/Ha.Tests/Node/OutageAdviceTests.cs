@@ -11,6 +11,7 @@ using Ha.Daemon.Hosting;
 using Ha.Health.Facts;
 using Ha.Health.Records;
 using Ha.InformationBase.Apply;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy;
 using Ha.Tests.Policy;
@@ -95,8 +96,8 @@ public sealed class OutageAdviceTests
     [Fact]
     public void A_broken_link_between_two_other_nodes_is_in_the_status()
     {
-        _world.Apply(new CibChange.SetAttribute("n2", LinkReport.Attribute, "n1 n3", IsPermanent: false, ""));
-        _world.Apply(new CibChange.SetAttribute("n3", LinkReport.Attribute, "n2", IsPermanent: false, ""));
+        _world.Apply(new CibChange.SetAttribute("n2", AttributeKeys.LinkDown.Name, "n1 n3", IsPermanent: false, ""));
+        _world.Apply(new CibChange.SetAttribute("n3", AttributeKeys.LinkDown.Name, "n2", IsPermanent: false, ""));
         var status = Status(Active());
         Assert.Contains("between n2 and n3 is down", Assert.Single(status.Attention, one => one.Text.Contains("link", StringComparison.Ordinal)).Text, StringComparison.Ordinal);
     }
@@ -104,7 +105,7 @@ public sealed class OutageAdviceTests
     [Fact]
     public void The_status_names_a_full_disk_before_a_write_fails()
     {
-        _world.Apply(new CibChange.SetAttribute("n2", DiskReport.Attribute, "/var/lib/ha", IsPermanent: false, ""));
+        _world.Apply(new CibChange.SetAttribute("n2", AttributeKeys.DiskFull.Name, "/var/lib/ha", IsPermanent: false, ""));
         Assert.Contains("! The file system that contains /var/lib/ha on n2 is full.", StatusText.Of(Status(Active())), StringComparison.Ordinal);
         Assert.False(DiskReport.IsFull(20 << 20, isReported: false));
         Assert.True(DiskReport.IsFull(20 << 20, isReported: true));

@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy;
@@ -188,8 +189,7 @@ internal static class FormationFencing
     private static string NewJobId(FencerStep step) => $"epoch-{step.TakeNumber()}";
 
     private static string ActionOf(Configuration configuration) =>
-        (configuration.Property("fencing-action") ?? configuration.Property("stonith-action")) is "off" or "poweroff"
-            ? "off" : "reboot";
+        OptionKeys.FencingAction.Of(configuration) is "off" or "poweroff" ? "off" : "reboot";
 
     private static FencingProgress Plan(FencerStep step, FencingRecord request, string offBy) =>
         FencingMachine.PlanForEpoch(

@@ -71,7 +71,7 @@ internal static class TestChecks
 
         var own = state.Step.Kind == TestStep.Fence ? state.Step.Node : "";
         if (state.Run.HasOutages && Witnesses.OtherNodes(input.Cib.Configuration).FirstOrDefault(node =>
-            node.Name != own && BooleanText.IsTrue(node.Attributes.EffectiveValue("standby"))) is { } drained)
+            node.Name != own && node.IsDrained) is { } drained)
         {
             return $"{drained.Name} was drained during the test. Run 'ha events' to see by whom.";
         }

@@ -67,7 +67,7 @@ internal static class TestSteps
         ? new(state.Procedure.With(Drained, state.Step.Node) with { Phase = Drain }) : Enter(state, Act);
 
     public static CibChange Standby(string node, bool isOn) =>
-        new CibChange.SetAttribute(node, "standby", isOn ? "on" : null, IsPermanent: true, Reason);
+        new CibChange.SetAttribute(node, AttributeName.Standby, isOn ? "on" : null, IsPermanent: true, Reason);
 
     public static CibChange.RequestMove MoveOf(string service, string node, long now) =>
         new(service, node, Reason, now);
@@ -186,7 +186,7 @@ internal static class TestSteps
     private static ProcedureStep? AwaitDrain(HealthInput input, TestState state)
     {
         var node = state.Step.Node;
-        if (input.Cib.Configuration.Nodes.Any(one => one.Name == node && !BooleanText.IsTrue(one.Attributes.EffectiveValue("standby"))))
+        if (input.Cib.Configuration.Nodes.Any(one => one.Name == node && !one.IsDrained))
         {
             return new(null, Standby(node, isOn: true));
         }

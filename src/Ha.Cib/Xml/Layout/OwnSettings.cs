@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
 namespace Ha.InformationBase.Xml.Layout;
@@ -8,10 +9,7 @@ namespace Ha.InformationBase.Xml.Layout;
 internal static class OwnSettings
 {
     public static IReadOnlyList<string> Options { get; } =
-    [
-        ThirdPartiesOption.Name, UnfencedPair.Option, StoreWitness.Option, ClusterTimeZone.Option, LostAfterOption.Name,
-        "confirm-removals", "access-admins", "access-operators", "access-viewers",
-    ];
+        OptionKeys.NamesOf(OptionSupport.Own, OptionSupport.OwnUntilUndo);
 
     public static IReadOnlyList<string> Meta { get; } =
     [

@@ -126,7 +126,7 @@ internal static class ChangeCommands
                 parsed, flags, cancel, named: resource is null ? [] : [resource],
                 cib => resource is null ? null : NameLookup.UnknownResource(cib, resource),
                 (reason, _) => resource is null
-                    ? new CibChange.SetProperty("maintenance-mode", value, reason)
+                    ? new CibChange.SetProperty(MaintenanceRules.Option, value, reason)
                     : new CibChange.SetMeta(resource, "maintenance", value, reason));
         });
         return command;

@@ -14,8 +14,8 @@ internal static class NodeCommands
     {
         var command = new Command("node", "Drain (put in standby), fence, add and remove nodes")
         {
-            Attribute("drain", "Move all resources off a node (standby)", "standby", "on"),
-            Attribute("undrain", "Take a node out of standby, so that it can run resources again", "standby", null),
+            Attribute("drain", "Move all resources off a node (standby)", AttributeName.Standby, "on"),
+            Attribute("undrain", "Take a node out of standby, so that it can run resources again", AttributeName.Standby, null),
             Maintenance(),
             PatchCommand.Make(),
             Fence(),
@@ -56,7 +56,8 @@ internal static class NodeCommands
             return ChangeRun.Submit(
                 parsed, flags, cancel, named: null,
                 cib => NameLookup.UnknownNode(cib, node),
-                (reason, _) => new CibChange.SetAttribute(node, "maintenance", value, IsPermanent: true, reason));
+                (reason, _) =>
+                    new CibChange.SetAttribute(node, AttributeName.Maintenance, value, IsPermanent: true, reason));
         });
         return command;
     }

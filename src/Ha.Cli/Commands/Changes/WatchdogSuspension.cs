@@ -16,8 +16,8 @@ internal static class WatchdogSuspension
     public static async Task Await(
         Invocation call, NodeClient client, Cib before, CibChange change, CancellationToken cancel)
     {
-        if (change is not (CibChange.SetProperty { Name: "maintenance-mode" }
-            or CibChange.SetAttribute { Name: "maintenance" }))
+        if (change is not (CibChange.SetProperty { Name: MaintenanceRules.Option }
+            or CibChange.SetAttribute { Name: AttributeName.Maintenance }))
         {
             return;
         }

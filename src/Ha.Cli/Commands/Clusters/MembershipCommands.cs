@@ -83,7 +83,7 @@ internal static class MembershipCommands
 
             var wasWitness = Witnesses.Contains(session.Cib.Configuration, name);
             if (session.Cib.Configuration.Nodes.Any(
-                one => one.Name == name && BooleanText.IsTrue(one.Attributes.EffectiveValue("standby"))))
+                one => one.Name == name && one.IsDrained))
             {
                 session.Call.Note($"Warning: {name} is drained (in standby), but its replacement host will not be. To keep resources off the new host, "
                     + $"set 'nodes.{name}.attributes.standby = true' in cluster.conf and run 'ha apply' before the new host joins.");

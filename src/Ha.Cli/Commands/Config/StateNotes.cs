@@ -33,13 +33,13 @@ internal static class StateNotes
     // Agents set their transient attributes again when they start.
     private static (string What, string Command)? Describe(CibChange change) => change switch
     {
-        CibChange.SetProperty { Name: "maintenance-mode" } => ("maintenance mode", "ha pause"),
+        CibChange.SetProperty { Name: MaintenanceRules.Option } => ("maintenance mode", "ha pause"),
         CibChange.SetProperty set when !set.Name.StartsWith(OptionSets.Prefix, StringComparison.Ordinal) =>
             ($"the option {set.Name}", $"{Tools}crm_attribute -n {Quoted(set.Name)} -v {Quoted(set.Value)}"),
         CibChange.SetMeta set => ($"the maintenance mode of {set.ResourceId}", $"ha pause {Quoted(set.ResourceId)}"),
-        CibChange.SetAttribute { Name: "standby" } set when BooleanText.IsTrue(set.Value) =>
+        CibChange.SetAttribute { Name: AttributeName.Standby } set when BooleanText.IsTrue(set.Value) =>
             ($"the standby of {set.Node}", $"ha node drain {Quoted(set.Node)}"),
-        CibChange.SetAttribute { Name: "maintenance" } set when BooleanText.IsTrue(set.Value) =>
+        CibChange.SetAttribute { Name: AttributeName.Maintenance } set when BooleanText.IsTrue(set.Value) =>
             ($"the maintenance mode of {set.Node}", $"ha node maintenance {Quoted(set.Node)}"),
         CibChange.SetAttribute { IsPermanent: true } set => ($"the attribute {set.Name} of {set.Node}",
             $"{Tools}crm_attribute -N {Quoted(set.Node)} -n {Quoted(set.Name)} -v {Quoted(set.Value)}"),

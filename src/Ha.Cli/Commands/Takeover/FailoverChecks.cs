@@ -23,7 +23,7 @@ internal static class FailoverChecks
         }
 
         var forecast = new LossForecast(configuration, quorum.Nodes, now);
-        var ignoresQuorum = configuration.Property("no-quorum-policy") == "ignore";
+        var ignoresQuorum = configuration.NoQuorumPolicy == "ignore";
         Loss Judge(ValueList<string> lost)
         {
             var isQuorate = quorum.IsQuorateWithout(lost);

@@ -11,7 +11,7 @@ namespace Ha.Cli.Commands.Takeover;
 /// </remarks>
 internal static class HandoverRules
 {
-    public const string MaintenanceOption = "maintenance-mode";
+    public const string MaintenanceOption = MaintenanceRules.Option;
 
     /// <summary>The spelling of true by which a handover recognizes its own maintenance mode.</summary>
     public const string Frozen = "y";

@@ -3,6 +3,7 @@ using Ha.Actors.Messaging;
 using Ha.Api;
 using Ha.Api.CrmTools;
 using Ha.Health.Records;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.InformationBase.Xml;
@@ -30,7 +31,7 @@ internal static class ReturnCib
             .Where(pair => pair.Attribute("name")?.Value == "keep-retrying"
                 && BooleanText.IsFalse(pair.Attribute("value")?.Value)).Remove();
         root.Descendants("crm_config").Descendants("nvpair")
-            .Where(pair => pair.Attribute("name")?.Value is UnfencedPair.Option or StoreWitness.Option).Remove();
+            .Where(pair => OptionKeys.NamesOf(OptionSupport.OwnUntilUndo).Contains(pair.Attribute("name")?.Value)).Remove();
         foreach (var value in root.Elements("configuration").Descendants().Attributes("value"))
         {
             var error = secrets.Resolve(ValueMap<string>.Of([new("value", value.Value)]), out var resolved);

@@ -70,7 +70,7 @@ internal static class MonitorXml
                 ("blocked", run.BlockedCount)),
             Element(
                 "cluster_options", ("stonith-enabled", options.IsFencingEnabled), ("symmetric-cluster", options.IsSymmetric),
-                ("no-quorum-policy", status.Cib.Configuration.Property("no-quorum-policy") ?? "stop"),
+                ("no-quorum-policy", status.Cib.Configuration.NoQuorumPolicy),
                 ("maintenance-mode", options.IsInMaintenance), ("stop-all-resources", options.IsStopAll),
                 ("stonith-timeout-ms", options.FencingTimeoutMs), ("priority-fencing-delay-ms", options.PriorityFencingDelayMs)));
     }

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
@@ -178,7 +179,7 @@ internal sealed class ActionWaits(PolicyRun run, PendingIndex pending, Func<Poli
     /// <summary>Returns the cause for lost quorum, with the effect of the no-quorum-policy.</summary>
     public static Why QuorumWhy(PolicyRun run)
     {
-        var origin = SettingOrigins.OfOption(run, "no-quorum-policy");
+        var origin = SettingOrigins.OfOption(run, OptionKeys.NoQuorumPolicy);
         return run.Options.NoQuorum switch
         {
             QuorumPolicy.Freeze => new Why(

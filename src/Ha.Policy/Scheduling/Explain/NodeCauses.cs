@@ -48,9 +48,9 @@ internal static class NodeCauses
         : node.IsShuttingDown ? (Cause.NodeShuttingDown, "shutting down", "", Origin.None)
         : node is { IsStandby: true, IsStandbyByFailure: true }
             ? (Cause.OnFailStandby, "in standby", "an operation with on-fail=standby failed on that node", Origin.None)
-        : node.IsStandby ? (Cause.NodeDrained, "drained (in standby)", "", OriginOf(node, "standby"))
+        : node.IsStandby ? (Cause.NodeDrained, "drained (in standby)", "", OriginOf(node, AttributeName.Standby))
         : node.IsInMaintenance || run.Options.IsInMaintenance
-            ? (Cause.MaintenanceNode, "in maintenance mode", "", OriginOf(node, "maintenance"))
+            ? (Cause.MaintenanceNode, "in maintenance mode", "", OriginOf(node, AttributeName.Maintenance))
         : (Cause.None, "", "", Origin.None);
 
     /// <summary>Explains why a node is unclean and, if it is not being fenced, what prevents the fencing.</summary>

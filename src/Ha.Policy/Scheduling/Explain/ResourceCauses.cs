@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Graph;
 using Ha.Policy.Scheduling.Model;
@@ -22,8 +23,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         if (run.Options.IsStopAll)
         {
-            return new Why(
-                Cause.StopAll, "stop-all-resources is true", SettingOrigins.OfOption(run, "stop-all-resources"));
+            return new Why(Cause.StopAll, "stop-all-resources is true", SettingOrigins.OfOption(run, OptionKeys.StopAllResources));
         }
 
         if (resource.IsRemoved)
@@ -110,7 +110,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
         {
             return new Why(
                 Cause.MaintenanceCluster, "the cluster is in maintenance mode, so it does not start, stop or monitor any resource",
-                SettingOrigins.OfOption(run, "maintenance-mode"));
+                SettingOrigins.OfOption(run, OptionKeys.MaintenanceMode));
         }
 
         if (BooleanText.Parse(resource.Meta.GetValueOrDefault("maintenance"), false))
@@ -156,7 +156,7 @@ internal sealed class ResourceCauses(PolicyRun run, PendingIndex pending, Action
 
         return new Why(
             Cause.NoFencingDevice, "fencing is enabled but no fence device is configured, so no resource is started or stopped",
-            SettingOrigins.OfOption(run, "fencing-enabled", "stonith-enabled"));
+            SettingOrigins.OfOption(run, OptionKeys.FencingEnabled));
     }
 
     /// <summary>Returns true if a start, stop, promote or demote is needed but unrunnable.</summary>

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Placement;
@@ -115,7 +116,7 @@ internal static class ScoreParts
         {
             Add(
                 Cause.OptIn, score, "symmetric-cluster is false and no location constraint allows the node",
-                SettingOrigins.OfOption(run, "symmetric-cluster"));
+                SettingOrigins.OfOption(run, OptionKeys.SymmetricCluster));
         }
     }
 

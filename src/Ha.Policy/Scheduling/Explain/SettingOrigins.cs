@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.Policy.Rules;
 using Ha.Policy.Scheduling.Model;
@@ -30,16 +31,15 @@ internal static class SettingOrigins
     }
 
     /// <summary>Returns the origin of a cluster option, under its current or legacy name.</summary>
-    public static Origin OfOption(PolicyRun run, string name, string? oldName = null)
+    public static Origin OfOption(PolicyRun run, OptionKey key)
     {
         if (run.Reasons is null)
         {
             return Origin.None;
         }
 
-        var input = run.RuleInput;
-        var sets = run.Cib.Configuration.Properties;
-        return Find(sets, input, name) ?? (oldName is null ? null : Find(sets, input, oldName)) ?? Origin.None;
+        var (sets, input, oldName) = (run.Cib.Configuration.Properties, run.RuleInput, key.Definition.Alias);
+        return Find(sets, input, key.Name) ?? (oldName is null ? null : Find(sets, input, oldName)) ?? Origin.None;
     }
 
     /// <summary>Returns the origin of a resource's utilization.</summary>

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.Policy.Scheduling.Actions;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
@@ -45,16 +46,15 @@ internal static class GraphXml
 
     private static void WriteHead(PolicyRun run, XmlText xml)
     {
-        string Option(string name, string? old, string otherwise) =>
-            run.Options.All.GetValueOrDefault(name)
-            ?? (old is null ? null : run.Options.All.GetValueOrDefault(old)) ?? otherwise;
-        xml.Attribute("cluster-delay", Option("cluster-delay", null, "60s"));
-        xml.Attribute("fencing-timeout", Option("fencing-timeout", "stonith-timeout", "60s"));
+        void Option(OptionKey key) =>
+            xml.Attribute(key.Name, run.Options.All.GetValueOrDefault(key.Name) ?? key.Definition.Default);
+        Option(OptionKeys.ClusterDelay);
+        Option(OptionKeys.FencingTimeout);
         xml.Attribute("failed-stop-offset", "INFINITY");
         xml.Attribute("failed-start-offset", run.Options.IsStartFailureFatal ? "INFINITY" : "1");
-        xml.Attribute("batch-limit", Option("batch-limit", null, "0"));
+        Option(OptionKeys.BatchLimit);
         xml.Attribute("transition_id", "1");
-        if (run.Options.All.TryGetValue("migration-limit", out var limit) && limit != "-1")
+        if (run.Options.All.TryGetValue(OptionKeys.MigrationLimit.Name, out var limit) && limit != "-1")
         {
             xml.Attribute("migration-limit", limit);
         }

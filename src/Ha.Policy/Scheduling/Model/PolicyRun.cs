@@ -29,7 +29,7 @@ internal sealed class PolicyRun
     public Rules.RuleInput RuleInput =>
         new() { Now = Now, CorrectionSeconds = CorrectionSeconds, LocalOffset = LocalOffset };
 
-    public required PolicyOptions Options { get; init; }
+    public PolicyOptions Options { get; set; } = PolicyOptions.Defaults;
 
     /// <summary>True when planning for a running cluster, which replans while operations are in progress. Those
     /// operations appear in the graph so that other actions wait for them. Pacemaker's scheduler, in contrast, runs
@@ -304,81 +304,3 @@ internal sealed record FailedOperation(
 /// clearing is then runnable even while the guest is offline.</param>
 internal sealed record ExpiredFailCount(
     PolicyResource Resource, PolicyNode Node, string Reason, bool IsAfterFencing, bool IsInGuest);
-
-/// <summary>The parsed cluster options.</summary>
-internal sealed class PolicyOptions
-{
-    public bool IsFencingEnabled { get; set; } = true;
-
-    /// <summary>The fencing action: reboot or off.</summary>
-    public string FencingAction { get; set; } = "reboot";
-
-    public long FencingTimeoutMs { get; set; } = 60_000;
-
-    public bool IsStartupFencing { get; set; } = true;
-
-    public bool IsConcurrentFencing { get; set; } = true;
-
-    public bool HasWatchdog { get; set; }
-
-    public long FencingWatchdogTimeoutMs { get; set; }
-
-    public bool IsFencingRemoteWithoutQuorum { get; set; }
-
-    public long PriorityFencingDelayMs { get; set; }
-
-    public long NodePendingTimeoutMs { get; set; }
-
-    public QuorumPolicy NoQuorum { get; set; } = QuorumPolicy.Stop;
-
-    public bool IsSymmetric { get; set; } = true;
-
-    public bool IsStopAll { get; set; }
-
-    public bool IsStoppingRemoved { get; set; } = true;
-
-    public bool IsCancellingRemoved { get; set; } = true;
-
-    public bool IsRemovingAfterStop { get; set; }
-
-    public bool IsProbing { get; set; } = true;
-
-    public bool IsStartFailureFatal { get; set; } = true;
-
-    public bool IsInMaintenance { get; set; }
-
-    public bool IsShutdownLock { get; set; }
-
-    /// <summary>The shutdown-lock-limit in seconds; 0 for no limit.</summary>
-    public long ShutdownLockLimit { get; set; }
-
-    /// <summary>The placement-strategy: default, utilization, balanced or minimal.</summary>
-    public string Placement { get; set; } = "default";
-
-    public string HealthStrategy { get; set; } = "none";
-
-    public int HealthBase { get; set; }
-
-    public int HealthGreen { get; set; }
-
-    public int HealthYellow { get; set; }
-
-    public int HealthRed { get; set; } = Scores.MinusInfinity;
-
-    public int BatchLimit { get; set; }
-
-    public int MigrationLimit { get; set; } = -1;
-
-    /// <summary>The node-action-limit; 0 for no limit.</summary>
-    public int NodeActionLimit { get; set; }
-
-    public long ClusterDelayMs { get; set; } = 60_000;
-
-    public string ClusterName { get; set; } = "";
-
-    /// <summary>The CIB's crm_feature_set attribute, such as 3.19.0; empty if it has none.</summary>
-    public string FeatureSet { get; set; } = "";
-
-    /// <summary>All cluster options by name after rule evaluation, including those without a property here.</summary>
-    public Dictionary<string, string> All { get; } = new(StringComparer.Ordinal);
-}

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Readiness;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
@@ -127,7 +128,7 @@ internal static class NodeCriteria
                 Locations.ApplyNow(
                     run, resource, node, Scores.MinusInfinity, Cause.ShutdownLock,
                     $"shutdown-lock allows the resource to run only on {locked.Name}, which was shut down{until}",
-                    SettingOrigins.OfOption(run, "shutdown-lock"));
+                    SettingOrigins.OfOption(run, OptionKeys.ShutdownLock));
             }
         }
     }

@@ -1,3 +1,4 @@
+using Ha.InformationBase.Keys;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
 using Ha.Policy.Scheduling.Unpack;
@@ -34,7 +35,7 @@ internal static class NodeHealth
                     Locations.Add(
                         run, resource, node, score, strategy, Cause.NodeUnhealthy,
                         run.Reasons is null ? "" : $"the node's #health attributes {(score <= Scores.MinusInfinity ? "mark it as unhealthy" : "affect the resource's score")} (node-health-strategy is {strategy})",
-                        SettingOrigins.OfOption(run, "node-health-strategy"));
+                        SettingOrigins.OfOption(run, OptionKeys.NodeHealthStrategy));
                 }
             }
         }

@@ -99,8 +99,8 @@ internal static class NodeStates
     {
         NodeReading.AddTransient(run, node, state);
         node.IsShuttingDown |= IsShutdownRequested(node);
-        node.IsStandby |= BooleanText.Parse(node.Attribute("standby"), false);
-        node.IsInMaintenance |= BooleanText.Parse(node.Attribute("maintenance"), false)
+        node.IsStandby |= BooleanText.Parse(node.Attribute(AttributeName.Standby), false);
+        node.IsInMaintenance |= BooleanText.Parse(node.Attribute(AttributeName.Maintenance), false)
             || node.RemoteResource is { IsManaged: false };
         if (!BooleanText.Parse(node.Attribute("resource-discovery-enabled"), true)
             && !(node.IsRemote && !run.Options.IsFencingEnabled))
@@ -121,8 +121,8 @@ internal static class NodeStates
         }
 
         NodeReading.AddTransient(run, node, state);
-        node.IsStandby |= BooleanText.Parse(node.Attribute("standby"), false);
-        node.IsInMaintenance |= BooleanText.Parse(node.Attribute("maintenance"), false);
+        node.IsStandby |= BooleanText.Parse(node.Attribute(AttributeName.Standby), false);
+        node.IsInMaintenance |= BooleanText.Parse(node.Attribute(AttributeName.Maintenance), false);
         if (IsShutdownRequested(node))
         {
             node.IsShuttingDown = true;

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Policy.Rules;
@@ -13,12 +14,7 @@ internal static class OptionReading
 {
     private static readonly (string Old, string Name)[] s_oldNames =
     [
-        ("stonith-enabled", "fencing-enabled"),
-        ("stonith-action", "fencing-action"),
-        ("stonith-timeout", "fencing-timeout"),
-        ("stonith-watchdog-timeout", "fencing-watchdog-timeout"),
-        ("stop-orphan-resources", "stop-removed-resources"),
-        ("stop-orphan-actions", "cancel-removed-actions"),
+        .. from known in PropertyCatalog.Cluster where known.Alias is not null select (known.Alias!, known.Name),
         ("no_quorum_policy", "no-quorum-policy"),
         ("symmetric_cluster", "symmetric-cluster"),
         ("stonith_enabled", "fencing-enabled"),
@@ -32,9 +28,9 @@ internal static class OptionReading
     // All option names that the scheduler reads. Agents store their own data as other properties, which do not affect
     // the plan.
     private static readonly FrozenSet<string> s_names = PropertyCatalog.Cluster
-        .SelectMany(property => new[] { property.Name, property.Alias ?? property.Name })
+        .Select(property => property.Name)
         .Concat(s_oldNames.SelectMany(pair => new[] { pair.Old, pair.Name }))
-        .Concat(["cluster-name", "have-watchdog", "is-managed-default", ClockCorrection.Option, NewResources.Option])
+        .Concat(["cluster-name", ClockCorrection.Option, NewResources.Option])
         .ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Returns true if two lists of properties define the same scheduler options.</summary>
@@ -48,20 +44,15 @@ internal static class OptionReading
 
     public static void Read(PolicyRun run)
     {
-        var options = run.Options;
         var table = AttributeSets.Unpack(
             run.Cib.Configuration.Properties, run.RuleInput, out var changesAt,
             AttributeSets.BootstrapId);
-        foreach (var (name, pair) in table)
-        {
-            options.All[name] = pair.Value ?? "";
-        }
-
+        var all = table.ToDictionary(one => one.Key, one => one.Value.Value ?? "", StringComparer.Ordinal);
         foreach (var (old, name) in s_oldNames)
         {
-            if (options.All.TryGetValue(old, out var value))
+            if (all.TryGetValue(old, out var value))
             {
-                options.All.TryAdd(name, value);
+                all.TryAdd(name, value);
             }
         }
 
@@ -71,102 +62,26 @@ internal static class OptionReading
         }
 
         run.HasQuorum = run.Cib.Status.HasQuorum ?? false;
-        options.ClusterName = Option(options, "cluster-name") ?? run.Cib.Configuration.ClusterName;
-        options.FeatureSet = run.Cib.ImportedAttributes.GetValueOrDefault("crm_feature_set") ?? "";
-        ReadFencing(options);
+        run.Options = new PolicyOptions(all)
+        {
+            ClusterName = all.GetValueOrDefault("cluster-name") ?? run.Cib.Configuration.ClusterName,
+            NoQuorum = QuorumPolicyOf(run, all),
+        };
 
         // A watchdog can fence nodes without a fence device.
-        run.HasFencingDevice = options.HasWatchdog;
-        ReadRecovery(run, options);
-        ReadPlacement(options);
-    }
-
-    private static string? Option(PolicyOptions options, string name)
-    {
-        Must.Hold(s_names.Contains(name));
-        return options.All.GetValueOrDefault(name);
-    }
-
-    private static void ReadFencing(PolicyOptions options)
-    {
-        options.IsFencingEnabled = BooleanText.Parse(Option(options, "fencing-enabled"), true);
-        options.FencingAction = Option(options, "fencing-action") is "off" or "poweroff" ? "off" : "reboot";
-        options.FencingTimeoutMs = ValueText.Milliseconds(Option(options, "fencing-timeout"), 60_000);
-        options.IsStartupFencing = BooleanText.Parse(Option(options, "startup-fencing"), true);
-        options.IsConcurrentFencing = BooleanText.Parse(Option(options, "concurrent-fencing"), true);
-        options.HasWatchdog = BooleanText.Parse(Option(options, "have-watchdog"), false);
-        options.FencingWatchdogTimeoutMs =
-            ValueText.Milliseconds(Option(options, "fencing-watchdog-timeout"), 0);
-        options.IsFencingRemoteWithoutQuorum =
-            BooleanText.Parse(Option(options, "fence-remote-without-quorum"), false);
-        options.PriorityFencingDelayMs = ValueText.Milliseconds(Option(options, "priority-fencing-delay"), 0);
-        options.NodePendingTimeoutMs = ValueText.Milliseconds(Option(options, "node-pending-timeout"), 0);
-    }
-
-    private static void ReadRecovery(PolicyRun run, PolicyOptions options)
-    {
-        options.NoQuorum = QuorumPolicyOf(run, options);
-        options.IsStopAll = BooleanText.Parse(Option(options, "stop-all-resources"), false);
-        options.IsStoppingRemoved = BooleanText.Parse(Option(options, "stop-removed-resources"), true);
-        options.IsCancellingRemoved = BooleanText.Parse(Option(options, "cancel-removed-actions"), true);
-        options.IsRemovingAfterStop = BooleanText.Parse(Option(options, "remove-after-stop"), false);
-        options.IsProbing = BooleanText.Parse(Option(options, "enable-startup-probes"), true);
-        options.IsStartFailureFatal = BooleanText.Parse(Option(options, "start-failure-is-fatal"), true);
-        options.IsInMaintenance = BooleanText.Parse(Option(options, "maintenance-mode"), false);
-        options.IsShutdownLock = BooleanText.Parse(Option(options, "shutdown-lock"), false);
-        options.ShutdownLockLimit = ValueText.Milliseconds(Option(options, "shutdown-lock-limit"), 0) / 1000;
-        options.BatchLimit = ValueText.Number(Option(options, "batch-limit"), 0);
-        options.NodeActionLimit = ValueText.Number(Option(options, "node-action-limit"), 0);
-        options.MigrationLimit = ValueText.Number(Option(options, "migration-limit"), -1);
-        options.ClusterDelayMs = ValueText.Milliseconds(Option(options, "cluster-delay"), 60_000);
+        run.HasFencingDevice = run.Options.HasWatchdog;
     }
 
     // no-quorum-policy=fence applies only if fencing is enabled and the partition has had quorum. Otherwise it falls
     // back to stop.
-    private static QuorumPolicy QuorumPolicyOf(PolicyRun run, PolicyOptions options)
-    {
-        switch (Option(options, "no-quorum-policy")?.ToLowerInvariant())
+    private static QuorumPolicy QuorumPolicyOf(PolicyRun run, Dictionary<string, string> all) =>
+        OptionKeys.NoQuorumPolicy.In(all).ToLowerInvariant() switch
         {
-            case "ignore":
-                return QuorumPolicy.Ignore;
-            case "freeze":
-                return QuorumPolicy.Freeze;
-            case "demote":
-                return QuorumPolicy.Demote;
-            case "fence" or "suicide":
-                var hadQuorum = run.HasQuorum
-                    || ValueText.Number(run.Cib.ImportedAttributes.GetValueOrDefault("no-quorum-panic"), 0) != 0;
-                return options.IsFencingEnabled && hadQuorum ? QuorumPolicy.Fence : QuorumPolicy.Stop;
-            default:
-                return QuorumPolicy.Stop;
-        }
-    }
-
-    private static void ReadPlacement(PolicyOptions options)
-    {
-        options.IsSymmetric = BooleanText.Parse(Option(options, "symmetric-cluster"), true);
-        options.Placement = Option(options, "placement-strategy") is
-            "utilization" or "balanced" or "minimal" ? options.All["placement-strategy"] : "default";
-        options.HealthStrategy = Option(options, "node-health-strategy") ?? "none";
-        options.HealthBase = Scores.Parse(Option(options, "node-health-base"), 0);
-        switch (options.HealthStrategy)
-        {
-            case "migrate-on-red":
-                (options.HealthGreen, options.HealthYellow, options.HealthRed) = (0, 0, Scores.MinusInfinity);
-                break;
-            case "only-green":
-                (options.HealthGreen, options.HealthYellow, options.HealthRed) =
-                    (0, Scores.MinusInfinity, Scores.MinusInfinity);
-                break;
-            case "progressive" or "custom":
-                options.HealthGreen = Scores.Parse(Option(options, "node-health-green"), 0);
-                options.HealthYellow = Scores.Parse(Option(options, "node-health-yellow"), 0);
-                options.HealthRed =
-                    Scores.Parse(Option(options, "node-health-red"), Scores.MinusInfinity);
-                break;
-            default:
-                (options.HealthGreen, options.HealthYellow, options.HealthRed) = (0, 0, 0);
-                break;
-        }
-    }
+            "ignore" => QuorumPolicy.Ignore,
+            "freeze" => QuorumPolicy.Freeze,
+            "demote" => QuorumPolicy.Demote,
+            "fence" or "suicide" when OptionKeys.FencingEnabled.In(all) && (run.HasQuorum
+                || ValueText.Number(run.Cib.ImportedAttributes.GetValueOrDefault("no-quorum-panic"), 0) != 0) => QuorumPolicy.Fence,
+            _ => QuorumPolicy.Stop,
+        };
 }

@@ -17,7 +17,6 @@ internal static class UnpackStages
             Now = now,
             CorrectionSeconds = correction,
             LocalOffset = ClusterTimeZone.OffsetAt(cib, now + correction),
-            Options = new PolicyOptions(),
             IsLive = isLive,
             ScoreLines = withScores ? [] : null,
             Reasons = withReasons ? [] : null,

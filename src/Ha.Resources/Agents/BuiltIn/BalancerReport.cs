@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Resources.Agents.BuiltIn;
 
@@ -53,19 +54,9 @@ public sealed record BalancerReport(
     public bool HasNoServer() => Servers.All(server => server.State != BalancerServerReport.In);
 
     /// <summary>Reads the value of the node attribute; null if it is missing or invalid.</summary>
-    public static BalancerReport? Parse(string? text)
-    {
-        try
-        {
-            var report = text is null
-                ? null : JsonSerializer.Deserialize(text, BalancerReportJson.Default.BalancerReport);
-            return report?.Servers.All(server => server is not null) == true ? report : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
+    public static BalancerReport? Parse(string? text) =>
+        JsonRecords.Parse(text, BalancerReportJson.Default.BalancerReport) is { } report
+        && report.Servers.All(server => server is not null) ? report : null;
 }
 
 /// <summary>A server of a load balancer.</summary>
