@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Akka.Event;
+using Ha.Actors.Replication;
 using Ha.Daemon.Api;
 using Ha.Daemon.Hosts;
 using Ha.Engine;
@@ -15,7 +17,9 @@ internal sealed partial class NodeHost
     /// <inheritdoc/>
     public HostService HostService => _hosts ??= new HostService(
         _settings, this, () => (_link as EmbeddedLink)?.ReloadKey() ?? "",
-        () => Volatile.Read(ref _isLeaveRequested) ? Task.CompletedTask : Leave(), Warn);
+        () => Volatile.Read(ref _isLeaveRequested) ? Task.CompletedTask : Leave(), Warn, SendDirect);
+
+    private void SendDirect(string node, byte[] content) => _node?.Tell(new ReplicaMessage.SendDirect(node, content));
 
     /// <inheritdoc/>
     public required ICommandLines Commands { get; init; }

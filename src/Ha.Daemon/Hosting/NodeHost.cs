@@ -132,7 +132,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _commitListeners = CreateCommitListeners();
         _clients = new ConnectionTracker(
             ConnectionTable.OfHost().List, () => HistoryBackfill.PeersOf(View).Present,
-            (node, content) => _node?.Tell(new ReplicaMessage.SendDirect(node, content)), TickleAck.Send,
+            SendDirect, TickleAck.Send,
             TimeProvider.System, text => Log(LogLevel.InfoLevel, text));
         _addresses = new AddressWatch(MonitorNow) { OnAddressesChanged = _clients.SetLocalAddresses,
             OnAddressAdded = _clients.OnAddressAcquired };
@@ -396,7 +396,8 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     private void OnReplica(object happened)
     {
-        if (happened is ReplicaEvent.DirectMessageReceived direct && !_clients.TryHandleMessage(direct.Content))
+        if (happened is ReplicaEvent.DirectMessageReceived direct && !_clients.TryHandleMessage(direct.Content)
+            && !HostService.Direct.TryHandle(direct.From, direct.Content.Span))
         {
             _history.OnDirectMessage(direct);
         }

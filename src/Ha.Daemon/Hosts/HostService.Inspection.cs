@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ha.Api.Replies;
 using Ha.Daemon.HostChecks;
+using Ha.Health.Records;
 using Ha.InformationBase.Model;
 
 namespace Ha.Daemon.Hosts;
@@ -24,10 +25,28 @@ internal sealed partial class HostService
         var answers = await Task.WhenAll(
             from node in Witnesses.OtherNodes(next)
             select node.Name == _settings.Name ? Guarded(async () => [await InspectHere(request, cancel)])
-                : view.LinkMembers.Contains(node.Name)
-                    ? _peers.Ask([node.Name], request, cancel, ChangeInspection.Limit)
-                : Task.FromResult<HostAnswer[]>([new(node.Name, HostAnswer.Unreachable)]));
+                : !view.LinkMembers.Contains(node.Name)
+                    ? Task.FromResult<HostAnswer[]>([new(node.Name, HostAnswer.Unreachable)])
+                : _settings.IsEmbedded ? _peers.Ask([node.Name], request, cancel, ChangeInspection.Limit)
+                : AskDirectly(node.Name, request.Data, cancel));
         return [.. answers.SelectMany(all => all).SelectMany(ReportsIn)];
+    }
+
+    // 1.1 would never answer. Remove that test in 1.3.
+    private async Task<HostAnswer[]> AskDirectly(string node, byte[] change, CancellationToken cancel) =>
+    [
+        _node.View.Cib.Status.Find(node) is { } state && FeatureLevels.PublishedBy(state) <= FeatureLevels.Oldest
+            ? new HostAnswer(node, HostAnswer.Unsupported)
+            : await Direct.Ask(node, change, ChangeInspection.Limit, cancel) is { } answer
+                ? PeerClient.Read(node, answer)
+            : new HostAnswer(node, HostAnswer.Unreachable),
+    ];
+
+    private async Task<byte[]> AnswerDirectly(byte[] change)
+    {
+        var request = new HostRequest(HostRequestKind.Inspect) { Data = change };
+        var answers = await Guarded(async () => [await InspectHere(request, _ended.Token)]);
+        return JsonSerializer.SerializeToUtf8Bytes(answers[0], ReplyJson.Default.HostAnswer);
     }
 
     private static IEnumerable<HostReport> ReportsIn(HostAnswer answer)
@@ -38,7 +57,7 @@ internal sealed partial class HostService
                 .Select(report => report with { Node = answer.Node });
         }
 
-        var cause = answer.State == HostAnswer.Unsupported ? "it cannot be asked with corosync or during an upgrade"
+        var cause = answer.State == HostAnswer.Unsupported ? "it runs an older version of ha"
             : "it did not answer";
         return [new(answer.Node, HostReport.Silent, "", $"{answer.Node} has not checked this change, because {cause}. Run 'ha check' there.", "", false)];
     }

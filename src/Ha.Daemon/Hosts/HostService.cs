@@ -43,9 +43,12 @@ internal sealed partial class HostService : IDisposable
     /// <param name="reloadKey">Makes the engine read the key file, and returns an error message.</param>
     /// <param name="leave">Begins a clean shutdown of the daemon.</param>
     /// <param name="warn">Logs a warning.</param>
+    /// <param name="post">Sends a direct message to a node.</param>
     public HostService(
-        NodeSettings settings, INodeGateway node, Func<string> reloadKey, Func<Task> leave, Action<string> warn)
+        NodeSettings settings, INodeGateway node, Func<string> reloadKey, Func<Task> leave, Action<string> warn,
+        Action<string, byte[]> post)
     {
+        Direct = new DirectRequests(post, AnswerDirectly);
         (_settings, _node, _peers, _keys) = (settings, node, new PeerClient(settings), new(settings, reloadKey));
         _port = new PortChange(settings);
         Shutdown = new JointShutdown(settings, node, leave);
@@ -56,6 +59,8 @@ internal sealed partial class HostService : IDisposable
     public SecretSharing Secrets { get; }
 
     public JointShutdown Shutdown { get; }
+
+    public DirectRequests Direct { get; }
 
     private IReadOnlyList<string> AllNodes =>
     [

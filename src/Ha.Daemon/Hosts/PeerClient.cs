@@ -52,7 +52,8 @@ internal sealed class PeerClient(NodeSettings settings)
         }));
     }
 
-    private static HostAnswer Read(string node, byte[] bytes)
+    /// <summary>Decodes a node's answer.</summary>
+    public static HostAnswer Read(string node, byte[] bytes)
     {
         try
         {
