@@ -48,8 +48,8 @@ internal sealed class GateInput(ReplicaView view, CibChange change, long now, Ag
     public Preview Preview => field ??= PreviewView.Of(Cib, change, now);
 
     /// <summary>The plan for each resource after the change.</summary>
-    public ILookup<string, ResourcePlan> Planned => field ??= PolicyEngine
-        .Plan(MemberRoles.Apply(Cib, change).Cib, now, withReasons: false).Resources.ToLookup(one => one.Id);
+    public ILookup<string, ResourcePlan> Planned => field ??=
+        PolicyEngine.Plan(MemberRoles.Apply(Cib, change).Cib, now).Resources.ToLookup(one => one.Id);
 
     /// <summary>The resources outside <see cref="Consents.Allowed"/> that would stop or move.</summary>
     public IReadOnlyList<string> Disturbed => Consents.Allowed is { } allowed ? Preview.Disturbed([.. allowed]) : [];

@@ -58,12 +58,9 @@ internal static class HostRule
             return Unfenceable(input, next, report) is { } target ? $"{report.Node} could no longer fence {target}" : null;
         }
 
-        bool Runs(NodeState? node) => service.Members.Select(one => one.Id).Concat(service.Followed)
-            .Any(id => ActivityChecks.On(node, id) is Activity.Started or Activity.Promoted);
-
-        // A start that waits for a probe or a stop is not in the plan yet.
-        return input.Cib.Status.Nodes.Any(Runs) && input.Planned[report.Resource].Any(one => one.IsWanted
-            && (one.Targets.IsEmpty ? Runs(input.Cib.Status.Find(report.Node)) : one.Targets.Contains(report.Node)))
+        var runs = service.Members.Select(one => one.Id).Concat(service.Followed).Any(id => input.Cib.Status.Nodes.Any(
+            node => ActivityChecks.On(node, id) is Activity.Started or Activity.Promoted));
+        return runs && input.Planned[report.Resource].Any(one => one.Targets.Contains(report.Node))
             ? $"{report.Resource} would run on {report.Node}, and would fail there" : null;
     }
 
