@@ -25,7 +25,10 @@ internal static class ChangeGate
 
     /// <summary>What --yes accepts. These rules run the scheduler, so they are skipped if they cannot refuse.</summary>
     public static IReadOnlyList<GateRule> SideEffects { get; } =
-        [SideEffectRules.Disturbs, SideEffectRules.Unreachable, SideEffectRules.Drains, SideEffectRules.Fences];
+    [
+        SideEffectRules.Disturbs, SideEffectRules.Unreachable, SideEffectRules.Drains, SideEffectRules.Uncovers,
+        SideEffectRules.Fences,
+    ];
 
     /// <summary>What only a dry run or a refusal shows.</summary>
     public static IReadOnlyList<GateRule> Advice { get; } =

@@ -1,6 +1,8 @@
 using Ha.Api.Replies;
 using Ha.Api.Views;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Readiness;
+using Ha.Resources.Fencing;
 
 namespace Ha.Api.Gate;
 
@@ -43,6 +45,24 @@ internal static class SideEffectRules
                 Names = stopped, Asks = true, Fix = "Make another node available first, or add --yes.",
             },
         ];
+
+    public static IEnumerable<FindingReply> Uncovers(GateInput input)
+    {
+        if (input is not { Next: { IsFencingEnabled: true } next, Cib.Configuration: var present }
+            || !present.IsFencingEnabled || ServiceSet.AllOf(next).Count == 0)
+        {
+            return [];
+        }
+
+        return
+            from node in Witnesses.OtherNodes(next).Select(one => one.Name)
+                .Intersect(present.Nodes.Select(one => one.Name))
+            where FencingDevices.Attempts(next, node).IsEmpty && !FencingDevices.Attempts(present, node).IsEmpty
+            select new FindingReply("unfenceable", FindingReply.Yes, $"No device could fence {node} any more, so its resources would not fail over.")
+            {
+                Names = [node], Asks = true, Fix = "Keep a fence device for each node, or add --yes.",
+            };
+    }
 
     public static IEnumerable<FindingReply> Fences(GateInput input) =>
         from node in ResumeView.WithoutDaemon(input.Cib, input.Change, input.Now)

@@ -62,7 +62,7 @@ public static class ClusterFileReader
         ConfigurationCheck[] checks =
         [
             FencingChecks.Check, AddressChecks.Check, ClonedResourceChecks.Check, AddressServiceChecks.Check,
-            CheckAttributes.Validate, PrimaryChecks.Check,
+            CheckAttributes.Validate, PrimaryChecks.Check, SharedMountChecks.Check,
         ];
         foreach (var check in checks.Concat(agents?.Checks ?? []))
         {

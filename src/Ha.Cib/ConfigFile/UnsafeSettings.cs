@@ -10,12 +10,15 @@ namespace Ha.InformationBase.ConfigFile;
 public static class UnsafeSettings
 {
     private static readonly string[] s_codes =
-        ["HA2034", "HA2134", "HA2135", "HA2136", "HA2137", "HA2215", "HA2217", "HA2231", "HA2265", "HA2267", "HA2268"];
+    [
+        "HA2034", "HA2134", "HA2135", "HA2136", "HA2137", "HA2215", "HA2217", "HA2231", "HA2265", "HA2267", "HA2268",
+        "HA2270",
+    ];
 
     private static readonly ConfigurationCheck[] s_checks =
     [
         FencingChecks.Check, AddressChecks.CheckDuplicates, SharedUnitChecks.Check, ClonedResourceChecks.Check,
-        OrderLoopChecks.Check, PrimaryChecks.Check,
+        OrderLoopChecks.Check, PrimaryChecks.Check, SharedMountChecks.Check,
     ];
 
     /// <summary>Returns the unsafe settings of a configuration.</summary>

@@ -42,6 +42,7 @@ public sealed class GateTests : IAsyncLifetime
         ["missing fence agent"] = ("fencing.power.agent = fence_missing", "n2 could no longer fence n1", "accept=HA2120"),
         ["cycle"] = ("groups.g.members = [b, kept], constraints.order.o { first = kept, then = b }", "[HA2034]", "accept=HA2034"),
         ["missing on a standby"] = ("resources.b.agent = \"ocf:lab:missing\"", "", ""),
+        ["one device"] = ("resources.again = ${resources.old} { params.directory = /b }", "[HA2270]", "accept=HA2270"),
         ["mask"] = ("resources.b.params.password = \"*****\"", "which is the mask", ""),
         ["parameter"] = ("resources.vip.params.lease = 1s", "lease", ""),
     };
@@ -92,6 +93,24 @@ public sealed class GateTests : IAsyncLifetime
         var (isAccepted, said) = await Send("api", Base + "resources.mine.agent = \"ocf:lab:a\"", "");
         Assert.False(isAccepted);
         Assert.Contains("lacks theirs", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Taking_a_node_off_its_last_fence_device_needs_confirmation()
+    {
+        await Commit(Base);
+        var file = Base + "fencing.power.targets = [n1]";
+        Assert.Contains("No device could fence n2", (await Post("v1/configuration", file)).Said, StringComparison.Ordinal);
+        Assert.True((await Post("v1/configuration?yes=true", file)).IsAccepted);
+    }
+
+    [Fact]
+    public async Task Draining_the_last_node_of_a_service_needs_confirmation()
+    {
+        await Prepare(Base);
+        await _node.Propose(new CibChange.SetAttribute("n1", "standby", "on", true, ""), "root", default, CancellationToken.None);
+        var (code, _, error) = await CommandLine.Run(_node, "node", "drain", "n2", "--no-wait");
+        Assert.True(code == ExitCode.Refused && error.Contains("causes an outage", StringComparison.Ordinal), error);
     }
 
     [Fact]

@@ -3,6 +3,8 @@ using System.Text.Json;
 using Ha.Api;
 using Ha.Cli.Commands.Simulation;
 using Ha.Daemon.Hosting;
+using Ha.InformationBase.ConfigFile;
+using Ha.InformationBase.Model;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;
@@ -50,6 +52,24 @@ public sealed class RehearseCommandTests : IDisposable
         var html = await File.ReadAllTextAsync(page);
         Assert.Contains("a&lt;script&gt;b.conf", html, StringComparison.Ordinal);
         Assert.DoesNotContain("<script", html, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_without_nodes_is_simulated_with_those_of_the_cluster_and_gets_a_primary()
+    {
+        await using var node = await TestNode.Start();
+        await node.Propose(
+            new CibChange.SetConfiguration(ClusterFileReader.ReadText(TestNode.Configuration).Configuration!, "", null, ""),
+            "root", default, CancellationToken.None);
+        var file = Path.Combine(_folder, "cluster.conf");
+        await File.WriteAllTextAsync(file, """
+            cluster.name = t, fencing.power.agent = fence_lab
+            resources.db { agent = "ha:postgresql", params.pgdata = /d }, clones.dbs { of = db, meta.promotable = true }
+            """);
+        var (code, text, error) = await CommandLine.Run(node, "simulate", file, "--node-fail", "n1");
+        Assert.True(code == 0, error);
+        Assert.Matches("promote db.* on n2", text);
+        Assert.Equal(ExitCode.BadConfiguration, (await CommandLine.Run(null, "simulate", file)).Code);
     }
 
     [Fact]

@@ -151,6 +151,10 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
             return null;
         }
 
+        // The built-in database agents set their promotion scores only when they run.
+        var scores = configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+            .Where(one => one.Agent is { Class: "ha" } agent && UnfencedPair.DatabaseTypes.Contains(agent.Type))
+            .Select(one => new NameValue($"master-{one.Id}", "1")).ToList();
         var nodes = configuration.Nodes.Where(node => node.Kind == NodeKind.Member).Select(node => new NodeState
         {
             Name = node.Name,
@@ -159,6 +163,7 @@ internal sealed record SimulationInput(Cib Cib, IReadOnlyList<Diagnostic> Diagno
             IsProcessUp = true,
             Join = "member",
             Expected = "member",
+            Attributes = scores.Count == 0 ? [] : [AttributeSet.Of($"status-{node.Id}", scores)],
         }).ToValueList();
         var cib = Cib.Empty with
         {
