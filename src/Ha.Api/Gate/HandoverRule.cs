@@ -6,7 +6,7 @@ using Ha.Policy;
 
 namespace Ha.Api.Gate;
 
-/// <summary>Refuses to give an address, device or directory to a new resource while its holder cannot stop.</summary>
+/// <summary>Refuses to give an address, device or directory to another resource while its holder cannot stop.</summary>
 /// <remarks>The new resource would be probed first, and would take the old one's state for its own. A pure rename is
 /// recognized as such.</remarks>
 internal static class HandoverRule
@@ -26,25 +26,26 @@ internal static class HandoverRule
 
     private static string? WhyNotHandedOver(Cib cib, Configuration next, long now)
     {
-        static List<Primitive> Only(Configuration one, Configuration other) =>
-            [.. ServiceSet.AllOf(one).SelectMany(set => set.Members)
-                .Where(member => ServiceSet.Of(other, member.Id) is null)];
-        var added = Only(next, cib.Configuration)
-            .SelectMany(HeldBy, (one, held) => (Resource: one, Held: held))
-            .ToLookup(one => one.Held, one => one.Resource);
+        static IEnumerable<(Primitive Resource, Holding Held)> All(Configuration one) =>
+            ServiceSet.AllOf(one).SelectMany(set => set.Members).SelectMany(HeldBy, (member, held) => (member, held));
+        static IEnumerable<(Primitive Resource, Holding Held)> Only(Configuration one, Configuration other) =>
+            All(one).ExceptBy(
+                All(other).Select(pair => (pair.Resource.Id, pair.Held)), pair => (pair.Resource.Id, pair.Held));
+        static bool IsRename(Primitive old, Primitive heir, Configuration next) => ServiceSet.Of(next, old.Id) is null
+            && (heir.Agent, heir.Parameters.EffectiveValues()) == (old.Agent, old.Parameters.EffectiveValues());
+        var added = Only(next, cib.Configuration).ToLookup(one => one.Held, one => one.Resource);
         return (
-            from old in Only(cib.Configuration, next)
-            let values = old.Parameters.EffectiveValues()
-            from pair in HeldBy(old)
-            from heir in added[pair]
-            where (heir.Agent, heir.Parameters.EffectiveValues()) != (old.Agent, values)
+            from released in Only(cib.Configuration, next)
+            let old = released.Resource
+            from heir in added[released.Held]
+            where !IsRename(old, heir, next)
             from node in cib.Status.Nodes
             where ActivityChecks.On(node, old.Id) == Activity.Started
             let wait = node.ProcessSince + PolicyEngine.DaemonGraceSeconds - now
             let isPaused = MaintenanceRules.IsUnmanaged(cib, old.Id, node.Name)
-            where isPaused || wait > 0
-            select $"{heir.Id} would take over {pair.Value} while {old.Id} still runs on {node.Name}, because " + (isPaused
-                ? "maintenance mode prevents its stop. End maintenance mode first, or apply only the rename now"
+            where isPaused || (wait > 0 && ServiceSet.Of(next, old.Id) is null)
+            select $"{heir.Id} would take over {released.Held.Value} while {old.Id} still runs on {node.Name}, because " + (isPaused
+                ? "maintenance mode prevents its stop. End maintenance mode first"
                 : $"ha has only just started there. Try again in {wait} s")).FirstOrDefault();
     }
 }

@@ -65,7 +65,6 @@ internal static class LossView
         string problem)
     {
         var (id, first) = (targets.Set.Tops[0].Id, before[0]);
-        static string Sentence(string clause) => $"{char.ToUpperInvariant(clause[0])}{clause[1..].TrimEnd('.')}.";
         var holders = first.NeedsPromotion ? first.PromotedOn : first.ActiveOn;
         var stopped = after.Find(
             one => !one.Targets.Except(lost).Any() && (one.IsManaged || !holders.Except(lost).Any()));
@@ -83,8 +82,8 @@ internal static class LossView
         if (ready.Count == 0 || (stopped is not null && !first.NeedsPromotion && FollowsNothing(targets.Set)))
         {
             var obstacle = targets.Obstacles.Find(one => !lost.Contains(one.Node));
-            return Down(id, obstacle is not null ? Sentence(obstacle.Text)
-                : stopped is { Text.Length: > 0 } ? Sentence(stopped.Text) : "No other node could take it over.");
+            return Down(id, (obstacle?.Text ?? stopped?.Text) is [_, ..] cause
+                ? $"The cause is that {cause.TrimEnd('.')}." : "No other node could take it over.");
         }
 
         var planned = first.NeedsPromotion

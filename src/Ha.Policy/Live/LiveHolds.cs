@@ -149,9 +149,9 @@ internal sealed class LiveHolds
             holds.Add(new Hold(why, null));
         }
 
-        if (action.Is(Tasks.Start) && _unreleased.Count > 0)
+        if (_unreleased.Count > 0 && (action.Is(Tasks.Start) || (action.Is(Tasks.Monitor) && action.IntervalMs == 0)))
         {
-            holds.AddRange(HolderHolds(resource, node));
+            holds.AddRange(HolderHolds(resource, node, isProbe: !action.Is(Tasks.Start)));
         }
 
         if (action.Is(Tasks.Start) && CloneLimits.OfStart(resource) is { } limit)
@@ -167,12 +167,14 @@ internal sealed class LiveHolds
         return holds;
     }
 
-    private IEnumerable<Hold> HolderHolds(PolicyResource resource, PolicyNode node) =>
+    // A probe would take what a changed resource still holds for its own, and the cluster would then stop that.
+    private IEnumerable<Hold> HolderHolds(PolicyResource resource, PolicyNode node, bool isProbe) =>
         from held in HandoverOrders.HeldBy(resource, node, Parameters.Of(_run, resource, node))
         from old in _unreleased[held]
-        where old.Holder.Source.Id != resource.Source.Id
+        where old.Holder.Source.Id != resource.Source.Id && (!isProbe || (old.Node == node && !old.Holder.IsRemoved))
+        let cause = old.Holder.IsManaged ? "" : ", which maintenance mode prevents"
         select new Hold(
-            new Why(Cause.WaitsFor, $"{old.Holder.Id} still has the {held.Thing.Kind} {held.Thing.Value} on {old.Node.Name}, and must stop first"),
+            new Why(Cause.WaitsFor, $"{old.Holder.Id} still has the {held.Thing.Kind} {held.Thing.Value} on {old.Node.Name}, and must stop first{cause}"),
             null);
 
     private static Why OfRepeatedProbe(string subject, string node) =>

@@ -41,4 +41,24 @@ public sealed class HandoverTests
         world.Do("attribute n1 maintenance -; settle");
         Assert.Equal((false, Activity.Started), (On("n1", "old") == Activity.Started, On("n3", "heir")));
     }
+
+    [Fact]
+    public void What_a_paused_resource_gives_up_is_refused_and_is_not_probed_until_it_has_stopped()
+    {
+        const string Changed = """
+            resources.vip.params.ip = 10.0.0.101
+            resources.heir { agent = "ha:vip", params.ip = 10.0.0.100 }
+            constraints.location.place { rsc = heir, node = n1, score = INFINITY }
+            """;
+        var world = new HealthWorld();
+        world.Do("pass 60; meta www maintenance true; settle");
+        var change = new CibChange.SetConfiguration(new HealthWorld(Changed).Cib.Configuration, "", null, "");
+        Assert.Single(HandoverRule.Of(GateWorld.Input(world.Cib, change, world.Now)));
+
+        world.Configure(Changed);
+        world.Do("settle");
+        Assert.Null(world.Cib.Status.Find("n2")!.HistoryOf("heir"));
+        world.Do("meta www maintenance -; settle");
+        Assert.Equal(Activity.Started, ActivityChecks.On(world.Cib.Status.Find("n1"), "heir"));
+    }
 }
