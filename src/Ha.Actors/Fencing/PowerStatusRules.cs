@@ -80,6 +80,9 @@ public static class PowerStatusRules
     // A BMC frees the session of an agent that timed out after about a minute.
     private static readonly TimeSpan s_verifyRetry = TimeSpan.FromMinutes(1);
 
+    // Only a second failure is reported. Someone who has just changed a device is still watching.
+    private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(10);
+
     // With a shorter detection time, the node counts as failed before most devices have answered.
     private static readonly TimeSpan s_shortestDetection = TimeSpan.FromSeconds(2);
 
@@ -194,8 +197,9 @@ public static class PowerStatusRules
 
         if (!result.Succeeded)
         {
+            var isNew = !record.Took.ContainsKey(device) && !record.Failed.Contains(device);
             return result.IsUnsupported ? record
-                : Again(s_verifyRetry) with { Failed = Without(record.Failed).Add(device) };
+                : Again(isNew ? s_firstRetry : s_verifyRetry) with { Failed = Without(record.Failed).Add(device) };
         }
 
         record = record with { Failed = Without(record.Failed), Took = record.Took.SetItem(device, result.Took) };
