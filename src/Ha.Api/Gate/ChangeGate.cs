@@ -21,7 +21,7 @@ internal static class ChangeGate
 
     /// <summary>Deletions, outages and dangers to data.</summary>
     public static IReadOnlyList<GateRule> Harms { get; } =
-        [RemovalRule.Of, UnsafeSettingRule.Of, HandoverRule.Of, HostRule.Of];
+        [RemovalRule.Of, UnsafeSettingRule.Of, HandoverRule.Of, PrimaryAddressRule.Of, HostRule.Of];
 
     /// <summary>What --yes accepts. These rules run the scheduler, so they are skipped if they cannot refuse.</summary>
     public static IReadOnlyList<GateRule> SideEffects { get; } =

@@ -1,4 +1,5 @@
 using Ha.Api.Gate;
+using Ha.Health.Facts;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Health;
@@ -40,6 +41,33 @@ public sealed class HandoverTests
 
         world.Do("attribute n1 maintenance -; settle");
         Assert.Equal((false, Activity.Started), (On("n1", "old") == Activity.Started, On("n3", "heir")));
+    }
+
+    [Theory]
+    [InlineData("constraints.colocation = null", true), InlineData("constraints.colocation.tie.with-rsc-role = null", true)]
+    [InlineData("", false), InlineData("constraints.colocation = null, resources.ip = null", false)]
+    public void An_address_is_not_untied_from_its_primary(string change, bool isRefused)
+    {
+        const string Database = """
+            resources { db.agent = "ha:postgresql", ip { agent = "ha:vip", params.ip = 10.0.0.7 } }
+            clones.dbs { of = db, meta.promotable = true }
+            constraints.colocation.tie { rsc = ip, with-rsc = dbs, with-rsc-role = Promoted, score = INFINITY }
+
+            """;
+        var (world, next) = (new HealthWorld(Database), new HealthWorld(Database + change).Cib.Configuration);
+        var input = GateWorld.Input(world.Cib, new CibChange.SetConfiguration(next, "", null, ""), world.Now);
+        Assert.Equal(isRefused, PrimaryAddressRule.Of(input).Any());
+    }
+
+    [Fact]
+    public void A_corrected_agent_does_not_inherit_the_failures_of_the_old_one()
+    {
+        var world = new HealthWorld("resources.web.agent = \"ocf:lab:wrong\"");
+        world.Do("answer start web on n1 rc 1; move www n1; settle; answer start web on n1 ok");
+        Assert.NotEmpty(FailCounts.Of(world.Cib));
+        world.Configure("");
+        world.Do("settle");
+        Assert.Empty(FailCounts.Of(world.Cib));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ internal static class FailureExpiry
             {
                 run.DeferredFailures.Add((resource, node, entry));
             }
-            else if (HaveParametersChanged(run, resource, node, entry))
+            else if (HaveParametersChanged(run, resource, node, entry) || (run.IsLive && HasAgentChanged(walk)))
             {
                 reason = PacemakerReasons.ParametersChanged;
             }
@@ -107,11 +107,14 @@ internal static class FailureExpiry
     {
         if (walk.Run.IsLive && isLastFailure && entry.Operation == Tasks.Start
             && ((entry.Digest is not null && HaveParametersChanged(walk.Run, walk.Resource, walk.Node, entry))
-                || (walk.Node.State?.HistoryOf(walk.Resource.Id) is { } old && old.Agent != walk.Resource.Agent)))
+                || HasAgentChanged(walk)))
         {
             AddClearing(walk.Run, walk.Resource, walk.Node, PacemakerReasons.ParametersChanged);
         }
     }
+
+    private static bool HasAgentChanged(HistoryReplay walk) =>
+        walk.Node.State?.HistoryOf(walk.Resource.Id) is { } old && old.Agent != walk.Resource.Agent;
 
     private static bool HaveParametersChanged(
         PolicyRun run, PolicyResource resource, PolicyNode node, HistoryEntry entry) =>
