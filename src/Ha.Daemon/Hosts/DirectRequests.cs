@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 
 namespace Ha.Daemon.Hosts;
 
@@ -22,7 +23,7 @@ internal sealed class DirectRequests(Action<string, byte[]> post, Func<byte[], T
     /// <summary>Returns a node's answer, or null if none has come in time.</summary>
     public async Task<byte[]?> Ask(string node, byte[] request, TimeSpan timeout, CancellationToken cancel)
     {
-        var id = Guid.NewGuid();
+        var id = new Guid(RandomNumberGenerator.GetBytes(IdBytes));
         var waiting = _open[(node, id)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(node, [.. RequestTag, .. id.ToByteArray(), .. request]);
         await ((Task)waiting.Task).WaitAsync(timeout, TimeProvider.System, cancel)
