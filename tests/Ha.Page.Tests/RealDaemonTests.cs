@@ -62,7 +62,7 @@ public sealed class RealDaemonTests(Browser browser)
 
         await page.Editor().FillAsync(Configuration.Replace("ocf:lab:app", "ocf:lab:ap", StringComparison.Ordinal));
         await page.PreviewFile();
-        await Expect(preview).ToContainTextAsync("app runs on page, and could not continue there");
+        await Expect(preview).ToContainTextAsync("app would run on page, and would fail there");
         await Expect(apply).ToBeDisabledAsync();
 
         await page.Editor().FillAsync(Configuration.Replace("resources.app", "resources.shop", StringComparison.Ordinal));
