@@ -20,8 +20,6 @@ internal sealed class S3Store(SecretStore secrets, SiteProxy proxy) : IObjectSto
 {
     private const int MaxBytes = 16 * 1024;
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
-
     // Cloudflare R2 allows one write a second for each object. The first pause is shorter, because a claim is urgent.
     private static readonly int[] s_pausesMs = [300, 800, 1100, 1100];
 
@@ -29,6 +27,9 @@ internal sealed class S3Store(SecretStore secrets, SiteProxy proxy) : IObjectSto
         new(() => proxy.NewClient(followsRedirects: false, Timeout.InfiniteTimeSpan));
 
     private Connection? _last;
+
+    /// <summary>How long the store may take for one request.</summary>
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     public Task<StoreAnswer> Read(string url, string name) => Send(url, async (client, place, cancel) =>
     {
@@ -85,13 +86,13 @@ internal sealed class S3Store(SecretStore secrets, SiteProxy proxy) : IObjectSto
     private static bool IsThrottled(AmazonServiceException error) =>
         error is { StatusCode: HttpStatusCode.TooManyRequests } or { ErrorCode: "SlowDown" };
 
-    private static async Task<StoreAnswer> RepeatWhileThrottled(Func<CancellationToken, Task<StoreAnswer>> request)
+    private async Task<StoreAnswer> RepeatWhileThrottled(Func<CancellationToken, Task<StoreAnswer>> request)
     {
         for (var attempt = 0; ; attempt++)
         {
             try
             {
-                using var limit = new CancellationTokenSource(s_timeout, TimeProvider.System);
+                using var limit = new CancellationTokenSource(RequestTimeout, TimeProvider.System);
                 return await request(limit.Token);
             }
             catch (AmazonServiceException e) when (IsThrottled(e) && attempt < s_pausesMs.Length)
@@ -134,7 +135,7 @@ internal sealed class S3Store(SecretStore secrets, SiteProxy proxy) : IObjectSto
         }
         catch (Exception e) when (e is OperationCanceledException or TimeoutException)
         {
-            return new(StoreOutcome.Failed, $"{place.Endpoint} has not answered within {s_timeout.TotalSeconds} s");
+            return new(StoreOutcome.Failed, $"{place.Endpoint} has not answered within {RequestTimeout.TotalSeconds} s");
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.NameResolutionError)
         {

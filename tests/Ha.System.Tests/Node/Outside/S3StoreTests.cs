@@ -115,7 +115,8 @@ public sealed class S3StoreTests : IAsyncLifetime
         Assert.Equal("", await Test($"http://127.0.0.1:{TestPorts.Next()}/bucket"));
     }
 
-    private S3Store NewClient() => new(Settings.OpenSecrets(), Settings.Proxy(isDaemon: false));
+    private S3Store NewClient() =>
+        new(Settings.OpenSecrets(), Settings.Proxy(isDaemon: false)) { RequestTimeout = Eventually.Limit };
 
     private Task<string> Test(string url) => new StoreProbe(NewClient(), url, "test", "nonce").TestConditions();
 
