@@ -15,7 +15,8 @@ public sealed class HostInspectionTests
         var file = Path.GetTempFileName();
         File.WriteAllText(
             file, File.ReadAllText(Path.Combine(Lab.Root, "deploy/lab/web.conf")) + "\nresources.new.agent = \"ocf:lab:absent\"\n");
-        var (code, output) = lab.Ha(1, "apply", file, "--dry-run");
+        // The findings go to standard error.
+        var (code, output) = lab.On(1, "sh", "-c", $"{Repository.LabProgram} apply {file} --dry-run 2>&1");
         File.Delete(file);
         Assert.True(code == 0, output);
         Assert.All(["n2", "n3"], node => Assert.Contains($"on {node}, 'new'", output, StringComparison.Ordinal));
