@@ -17,7 +17,7 @@ internal static class PrimaryAddressRule
             && ServiceSet.Of(next, address.Id) is { } after
             && after.Members.All(one => VirtualAddresses.Of(one).Any())
             && after.Followed.All(id => id == primary)
-            && PromotionNeeds.Of(input.Cib with { Configuration = next }, after).Count == 0
+            && !PromotionNeeds.PromotedWith(next, after).Any()
             && MetaAttributes.Of(next, address.Id, "target-role") != "Stopped"
         select GateText.Danger(
             "HA2268", new Position("", 0, 0), $"the address '{address.Id}' would no longer follow the promoted instance of '{primary}', so clients could reach a replica",

@@ -9,20 +9,16 @@ namespace Ha.Health.Facts;
 internal static class PromotionNeeds
 {
     /// <summary>Returns the promotable primitives that must be promoted on a node that takes the set over.</summary>
-    public static List<string> Of(Cib cib, ServiceSet set)
-    {
-        var configuration = cib.Configuration;
-        var sets = set.IsClone ? [set] : set.Followed.Select(id => ServiceSet.Of(configuration, id)!).Distinct();
-        return
-        [
-            .. from other in sets
-               where other.Tops is [Clone { IsPromotable: true }]
-                   && (other == set || FollowsPromoted(configuration, set, other))
-               from primitive in other.Members
-               where SetsScores(cib, primitive)
-               select primitive.Id,
-        ];
-    }
+    public static List<string> Of(Cib cib, ServiceSet set) =>
+        [.. PromotedWith(cib.Configuration, set).Where(one => SetsScores(cib, one)).Select(one => one.Id)];
+
+    /// <summary>Returns the primitives whose promoted instance the constraints place with the set.</summary>
+    public static IEnumerable<Primitive> PromotedWith(Configuration configuration, ServiceSet set) =>
+        from other in set.IsClone ? [set] : set.Followed.Select(id => ServiceSet.Of(configuration, id)!).Distinct()
+        where other.Tops is [Clone { IsPromotable: true }]
+            && (other == set || FollowsPromoted(configuration, set, other))
+        from primitive in other.Members
+        select primitive;
 
     /// <summary>True if the primitive's agent allows a promotion on the node.</summary>
     public static bool IsMet(Cib cib, string primitive, string node) =>

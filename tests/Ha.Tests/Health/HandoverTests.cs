@@ -1,5 +1,6 @@
 using Ha.Api.Gate;
 using Ha.Health.Facts;
+using Ha.InformationBase.Apply;
 using Ha.InformationBase.Model;
 
 namespace Ha.Tests.Health;
@@ -56,6 +57,23 @@ public sealed class HandoverTests
             """;
         var (world, next) = (new HealthWorld(Database), new HealthWorld(Database + change).Cib.Configuration);
         var input = GateWorld.Input(world.Cib, new CibChange.SetConfiguration(next, "", null, ""), world.Now);
+        Assert.Equal(isRefused, PrimaryAddressRule.Of(input).Any());
+    }
+
+    // PAF keeps its scores in permanent attributes, which no file has.
+    [Theory, InlineData("", false), InlineData("constraints.colocation = null", true)]
+    public void The_scores_of_an_OCF_agent_do_not_decide_whether_an_address_is_untied(string change, bool isRefused)
+    {
+        const string Database = """
+            resources { db.agent = "ocf:heartbeat:pgsqlms", ip { agent = "ha:vip", params.ip = 10.0.0.7 } }
+            clones.dbs { of = db, meta.promotable = true }
+            constraints.colocation.tie { rsc = ip, with-rsc = dbs, with-rsc-role = Promoted, score = INFINITY }
+
+            """;
+        var (world, next) = (new HealthWorld(Database), new HealthWorld(Database + change).Cib.Configuration);
+        var score = new CibChange.SetAttribute("n1", "master-db", "1001", IsPermanent: true, "");
+        var cib = CibChanges.Apply(world.Cib, score).Cib;
+        var input = GateWorld.Input(cib, new CibChange.SetConfiguration(next, "", null, ""), world.Now);
         Assert.Equal(isRefused, PrimaryAddressRule.Of(input).Any());
     }
 
