@@ -185,8 +185,11 @@ public sealed class NodeActor : UntypedActor
     private static IEnumerable<ReportSource> NetworkSources(NodePorts ports) => ports switch
     {
         { Network: { } network, Probes: { } probes } =>
-            [ThirdParties.Source(network), HolderSource.Of(network, probes), HolderSource.OfClaims(network)],
-        { Network: { } network } => [ThirdParties.Source(network)],
+        [
+            ThirdParties.Source(network, !ports.Link.IsCorosync), HolderSource.Of(network, probes),
+            HolderSource.OfClaims(network),
+        ],
+        { Network: { } network } => [ThirdParties.Source(network, !ports.Link.IsCorosync)],
         _ => [],
     };
 

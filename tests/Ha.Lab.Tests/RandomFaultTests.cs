@@ -21,11 +21,12 @@ public sealed class RandomFaultTests
 
     // The drain moves both fence devices to the host that is idle after the move.
     [Fact, Requires(Need.RandomHosts)]
-    public void A_split_still_resets_the_active_host_if_the_other_runs_the_fence_devices() =>
-        StillWrong("fenced", "ipmi", "0:drain:b:5", "0:move:a:0", "0:oneway:ab:35");
+    public void A_split_spares_the_active_host_if_the_other_runs_the_fence_devices() =>
+        Survive("ipmi", seed: 1, rounds: 0, "0:drain:b:5", "0:move:a:0", "0:oneway:ab:35");
 
     [Fact, Requires(Need.RandomHosts)]
-    public void A_pair_still_waits_for_the_fence_race_with_a_hung_host() => StillWrong("slow", "ipmi", "0:pause:a:40");
+    public void A_pair_does_not_wait_for_the_fence_race_with_a_hung_host() =>
+        Survive("ipmi", seed: 1, rounds: 0, "0:pause:a:40");
 
     // The checkers know the exact result of each of these steps only when it is alone in its round.
     [Fact]

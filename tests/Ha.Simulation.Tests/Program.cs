@@ -62,10 +62,10 @@ internal static class Program
                 int.Parse(clientSeed, null), int.Parse(clientCount, null), int.Parse(clientLines, null));
         }
 
-        if (arguments is ["pairs", var pairSeed, var pairCount, var pairLines])
+        if (arguments is ["pairs" or "networks", var pairSeed, var pairCount, var pairLines])
         {
-            return PairSeedTests.Print(
-                int.Parse(pairSeed, null), int.Parse(pairCount, null), int.Parse(pairLines, null));
+            Func<int, int, int, int> print = arguments[0] == "pairs" ? PairSeedTests.Print : NetworkSeedTests.Print;
+            return print(int.Parse(pairSeed, null), int.Parse(pairCount, null), int.Parse(pairLines, null));
         }
 
         if (arguments is ["stores", var storeSeed, var storeCount, var storeLines])

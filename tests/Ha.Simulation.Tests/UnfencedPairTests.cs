@@ -55,7 +55,8 @@ public sealed class UnfencedPairTests
         using var scene = Serving(isEmbedded: true);
         scene.Cluster["n1"].ReachesGateway = false;
         scene.Cluster.Network.Split([0, 1]);
-        scene.Until(() => scene.Where("vip") == "n2", seconds: 20);
+        scene.Until(() => scene.Where("vip") == "n1 n2", seconds: 20);
+        scene.Until(() => scene.Where("vip") == "n2", seconds: 50);
         scene.Stays(() => scene.Where("vip") == "n2");
         scene.Cluster.PowerOff("n2");
         scene.Cluster["n1"].ReachesGateway = true;

@@ -14,6 +14,10 @@ PREPARE = """set -e
 rm -f /etc/corosync/corosync.conf
 hostname > /var/www/html/index.html
 """
+GATEWAY = f"""set -e
+echo Gateway={CLIENT} >> /etc/systemd/network/eth0.network
+ip route add default via {CLIENT}
+"""
 
 
 def management_address_of(host: str) -> str:
@@ -33,6 +37,11 @@ class Site(DebianHosts):
         self.start_switch(POWER_SWITCH)
         for host in self.hosts:
             self.shell(host, PREPARE)
+
+    def add_gateway(self) -> None:
+        """Makes the client the hosts' gateway. It forwards nothing."""
+        for host in self.hosts:
+            self.shell(host, GATEWAY)
 
     def last_event(self, host: str) -> int:
         return int(wait(f"the events of {host}", lambda: self.get(host, "events") or {})["last"])

@@ -44,8 +44,8 @@ internal static class HolderSource
         var own = HolderRules.RunsOn(view.Cib, view.Self).Select(one => one.Endpoint)
             .Where(one => !ProviderAddressRules.AppliesTo(view.Cib.Configuration, one.AddressResource))
             .Take(MaxObserved).ToList();
-        var answers = await Task.WhenAll(own.Select(endpoint => network.IsClaimed(endpoint.Check.Address!)));
-        return string.Join(' ', own.Where((_, index) => answers[index]).Select(endpoint => endpoint.Resource))
+        var answers = await Task.WhenAll(own.Select(one => network.Claimants(one.Check.Address!, isUrgent: false)));
+        return string.Join(' ', own.Where((_, index) => !answers[index].IsEmpty).Select(endpoint => endpoint.Resource))
             is [_, ..] names ? names : null;
     }
 

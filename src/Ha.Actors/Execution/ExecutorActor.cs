@@ -66,6 +66,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private int _generation;
     private int _discardedLogs;
     private long _serial;
+    private TimeSpan _keptUntil;
     private bool _wasActive;
     private bool _wasUnwritable;
     private bool _isWatchdogExpiring;
@@ -110,6 +111,9 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
                 _stopReason = stop.Reason;
                 _log.Warning($"Stopping all resources on this node because {stop.Reason}.");
                 StopLocally();
+                break;
+            case ExecutorMessage.KeepRunning keep:
+                _keptUntil = Context.Now + keep.Time;
                 break;
             case ExecutorMessage.WatchdogExtended:
                 _isWatchdogExtended = true;

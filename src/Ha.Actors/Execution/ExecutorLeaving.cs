@@ -183,7 +183,8 @@ public sealed partial class ExecutorActor
 
         // Stops that have begun are completed, because the monitors are canceled and the rest may depend on them.
         return _isWatchdogExpiring || (_localCib is not null && view.Unwritable.Contains(_self))
-            || !LocalStopRules.MayKeepRunning(view, _wasActive, _ports.InheritsResources, Context.Now);
+            || (Context.Now >= _keptUntil
+                && !LocalStopRules.MayKeepRunning(view, _wasActive, _ports.InheritsResources, Context.Now));
     }
 
     // Reports a local stop, or a monitor's new failure, which the log does not have.

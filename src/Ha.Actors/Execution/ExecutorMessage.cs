@@ -20,6 +20,10 @@ public closed record ExecutorMessage
     /// process.</summary>
     public sealed record MonitorNow(string ResourceId) : ExecutorMessage;
 
+    /// <summary>A node of a pair without fencing may keep its resources for this long, although it has no epoch.
+    /// It replaces the previous time.</summary>
+    internal sealed record KeepRunning(TimeSpan Time) : ExecutorMessage;
+
     /// <summary>The watchdog is about to reset the host. Stopping the resources prevents that.</summary>
     internal sealed record WatchdogExpiring : ExecutorMessage, IUrgent;
 

@@ -34,8 +34,8 @@ public static class LocalStopRules
     /// start the resources without waiting.</summary>
     private static readonly TimeSpan s_unsafeFormationLimit = TimeSpan.FromSeconds(1);
 
-    /// <summary>The same for an <see cref="UnfencedPair"/>, whose nodes first ask a third party. A node that gets no
-    /// answer is out of its clients' reach, so its copy does little harm.</summary>
+    /// <summary>The same for an <see cref="UnfencedPair"/>, whose nodes first examine their network. The fencer can
+    /// extend it; see <see cref="Fencing.Fencer.UnfencedPeer"/>.</summary>
     private static readonly TimeSpan s_pairFormationLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a node without quorum keeps its resources running if <see cref="IsProtectedByFencing"/>. It

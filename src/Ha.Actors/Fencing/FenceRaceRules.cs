@@ -3,15 +3,23 @@ using Ha.Actors.Replication;
 using Ha.Hocon;
 using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing;
 
-/// <summary>Decides which half of a partition waits before it fences the other half, and for how long, if no delay is
-/// configured. Pure functions.</summary>
-/// <remarks>A fence device cannot be canceled. The loser must therefore wait until the winner's device has switched it
-/// off, or both are fenced.</remarks>
+/// <summary>Decides which half of a partition waits before it fences the other half, and for how long. Pure
+/// functions.</summary>
+/// <remarks>
+/// <para>A fence device cannot be canceled. The loser must therefore wait until the winner's device has switched it
+/// off, or both are fenced. Time is divided into turns, each long enough for one fencing.</para>
+/// <para>The node that <see cref="Standings.Yields"/> has the odd turns and the other the even ones, and each rank
+/// costs two. The nodes then never share a turn, whatever they find out about their own networks.</para>
+/// <para>A sound node whose peer is <see cref="Presence.Silent"/> swaps the first two turns, so that a standby does not
+/// wait for a dead host. The node that serves must swap too, because both may be sound, as in two racks with a router
+/// each. A node that is <see cref="Presence.Unsure"/> cannot know whether its peer swaps, and uses neither turn.</para>
+/// </remarks>
 public static class FenceRaceRules
 {
     /// <summary>The start of the ID of an administrator's request to fence a node that is online.</summary>
@@ -26,17 +34,30 @@ public static class FenceRaceRules
     /// <summary>Returns how long this node waits before it fences the target.</summary>
     /// <param name="view">This node's view.</param>
     /// <param name="target">The node to fence.</param>
-    /// <param name="hasCarrier">False if this node's cables are unplugged, and it has no third party to ask. It then
-    /// loses against a node that has fewer resources, because it could serve no client.</param>
-    public static TimeSpan Delay(ReplicaView view, string target, bool hasCarrier) =>
-        FencingDevices.DelaysBreakTie(view.Cib.Configuration, view.Self, target) ? TimeSpan.Zero
-            : (IsConnected(view, target) ? ShortestDelay : TimeToFence(view, view.Self))
-                * ((Loses(view.Cib, view.Self, target) ? 1 : 0) + (hasCarrier ? 0 : 2));
+    /// <param name="fault">The fault of this node's network. The wait for it is added to a configured delay.</param>
+    /// <param name="presence">What this node has seen of the target. It does not affect a configured delay.</param>
+    /// <param name="priorityDelay">The result of <c>priority-fencing-delay</c>, or null if it decides nothing.</param>
+    public static TimeSpan Delay(
+        ReplicaView view, string target, NetworkFault fault = NetworkFault.None, Presence presence = Presence.TwoWay,
+        TimeSpan? priorityDelay = null)
+    {
+        var isConnected = IsConnected(view, target);
+        var rank = Math.Min(Standings.RankOf(fault), isConnected || !Standings.IsShared(view.Cib) ? 1 : 2);
+        if (priorityDelay is not null || FencingDevices.DelaysBreakTie(view.Cib.Configuration, view.Self, target))
+        {
+            return (priorityDelay ?? TimeSpan.Zero) + (2 * rank * Turn(view, target));
+        }
 
-    /// <summary>Returns how much longer a node waits if its third parties answer only partly, or not at all. The
-    /// target can fence it within that time, whatever delays are configured. Both nodes get the same time, so their
-    /// order stays if neither gets all answers.</summary>
-    public static TimeSpan CutOffDelay(ReplicaView view, string target) => 2 * Turn(view, target);
+        rank = presence == Presence.Unsure ? Math.Max(rank, 1) : rank;
+        var isSecond = Standings.Yields(view.Cib, view.Self, target) != (rank == 0 && presence == Presence.Silent);
+        var first = isConnected ? ShortestDelay : TimeToFence(view, view.Self);
+        return (isSecond ? first : TimeSpan.Zero) + (2 * rank * Turn(view, target));
+    }
+
+    /// <summary>Returns how long a node whose pings are lost looks for served clients, without missing its
+    /// turn.</summary>
+    public static TimeSpan WatchTime(ReplicaView view) =>
+        TimeToFence(view, view.Self) / 3 is var third && third < ShortestDelay ? third : ShortestDelay;
 
     /// <summary>Returns how long this node waits after a failed attempt, or null if the target cannot be fencing this
     /// node.</summary>
@@ -68,21 +89,6 @@ public static class FenceRaceRules
             && view.LinkMembers.Contains(node.Name) && view.Cib.Status.Find(node.Name) is { IsProcessUp: true }
             && !Witnesses.Contains(view.Cib.Configuration, node.Name));
 
-    /// <summary>Returns true if a node runs fewer resources than the target, or equally many and its name sorts
-    /// later.</summary>
-    public static bool Loses(Cib cib, string self, string target)
-    {
-        // Both nodes must reach the same result, and 1.1 counts this way while versions differ. Remove this in 1.3.
-        var promoted = NodeVersions.AreEqual(cib.Status) ? OcfExit.RunningPromoted : OcfExit.Ok;
-        int Active(string node) => cib.Status.Find(node)?.History.Count(history => history.Entries
-            .Where(entry => entry.Interval == TimeSpan.Zero && entry.Status != OperationStatus.Pending)
-            .OrderBy(entry => entry.CallId)
-            .LastOrDefault() is { ExitCode: var code, Operation: not OperationName.Stop }
-            && (code == OcfExit.Ok || code == promoted)) ?? 0;
-        var (own, other) = (Active(self), Active(target));
-        return own != other ? own < other : string.CompareOrdinal(self, target) > 0;
-    }
-
     // Returns the time that either node needs for one fencing. Both must compute the same length, so it depends only on
     // the committed state.
     private static TimeSpan Turn(ReplicaView view, string target)
@@ -93,9 +99,9 @@ public static class FenceRaceRules
             .Append(OptionKeys.PriorityFencingDelay.Of(configuration)).Max();
     }
 
-    // A target whose host is still connected is not in a partition. With packet loss, a host can answer while its
-    // daemon is cut off, and the two nodes notice that many seconds apart.
-    private static bool IsConnected(ReplicaView view, string target) =>
+    /// <summary>True if the target's host is still connected, and so is not in a partition. With packet loss, a host
+    /// can answer while its daemon is cut off, and the two nodes notice that many seconds apart.</summary>
+    public static bool IsConnected(ReplicaView view, string target) =>
         (view.Hosts.Contains(target) || view.LinkMembers.Contains(target))
         && !view.PeerProblems.Any(one => one.Node == target && one.Kind == PeerProblemKind.PacketLoss);
 

@@ -13,7 +13,11 @@ namespace Ha.Actors.Fencing;
 /// off.</param>
 /// <param name="WithFullTimeout">For a status query with the short timeout, the device for repeating it.</param>
 public sealed record FencingStep(
-    Primitive Device, string Action, int Attempt, bool MayFail, Primitive? WithFullTimeout = null);
+    Primitive Device, string Action, int Attempt, bool MayFail, Primitive? WithFullTimeout = null)
+{
+    /// <summary>See <see cref="FenceRequest.IsForReboot"/>.</summary>
+    public bool IsForReboot { get; init; }
+}
 
 /// <summary>The progress of one fencing request.</summary>
 /// <param name="Target">The node to fence.</param>
@@ -72,9 +76,10 @@ public static class FencingMachine
     /// <param name="forbidden">The devices that this node may not use. Levels that contain one are skipped.</param>
     /// <param name="offBy">The devices that report the target as powered off, joined with "+".</param>
     /// <param name="isRunning">True if the target is known to run, as in a test.</param>
+    /// <param name="splits">True to reboot with "off" alone also a host that may be on.</param>
     public static FencingProgress Plan(
         Configuration configuration, string target, string action, ValueList<string> forbidden = default,
-        string offBy = "", bool isRunning = false)
+        string offBy = "", bool isRunning = false, bool splits = false)
     {
         var steps = new List<FencingStep>();
         var all = WrongDeviceRules.AttemptsFor(configuration, target);
@@ -104,6 +109,10 @@ public static class FencingMachine
             {
                 steps.AddRange(others.Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
             }
+            else if (action == "reboot" && splits && others is [var only] && IsPlainSwitch(only))
+            {
+                steps.Add(new FencingStep(only, "off", attempt, MayFail: false) { IsForReboot = true });
+            }
             else if (others.Count > 1 && action == "reboot")
             {
                 steps.AddRange(others.Select(device => new FencingStep(device, "off", attempt, MayFail: false)));
@@ -121,11 +130,12 @@ public static class FencingMachine
     /// <summary>Like <see cref="Plan"/>, for fencing that must precede a new epoch. Watchdog devices are excluded,
     /// because each side of a partition would assume that the other had lost quorum and reset itself.</summary>
     public static FencingProgress PlanForEpoch(
-        Configuration configuration, string target, string action, ValueList<string> forbidden, string offBy = "")
+        Configuration configuration, string target, string action, ValueList<string> forbidden, string offBy = "",
+        bool splits = false)
     {
         var watchdogs = FencingDevices.ConfiguredAttempts(configuration, target).SelectMany(devices => devices)
             .Where(FencingDevices.IsWatchdog).Select(device => device.Id);
-        return Plan(configuration, target, action, forbidden.AddRange(watchdogs), offBy);
+        return Plan(configuration, target, action, forbidden.AddRange(watchdogs), offBy, splits: splits);
     }
 
     // A query gets one try and no delay. A configured pcmk_status_timeout replaces both of its timeouts.
@@ -163,6 +173,9 @@ public static class FencingMachine
 
     private static bool MaySplitReboot(Primitive device, string offBy) =>
         offBy.Split('+').Contains(device.Id) && !HasOwnReboot(device);
+
+    private static bool IsPlainSwitch(Primitive device) => PowerSwitches.Includes(device) && !HasOwnReboot(device)
+        && !"cycle".Equals(device.Parameters.EffectiveValue("method"), StringComparison.OrdinalIgnoreCase);
 
     // The administrator has chosen what a reboot does, for example that the host stays off.
     private static bool HasOwnReboot(Primitive device) =>

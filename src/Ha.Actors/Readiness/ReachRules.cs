@@ -1,3 +1,4 @@
+using System.Net;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
@@ -43,9 +44,9 @@ internal static class ReachRules
 
     /// <summary>Returns the entry of an address on a node whose own network has a fault, or null.</summary>
     public static ResourceReadiness? OfOwnNetwork(ReadinessInput input) =>
-        NetworkFault(input.Cib, input.Self) is { } fault
-        && VirtualAddresses.Of(input.Cib.Configuration.WithTemplate(input.Primitive)).Any()
-            ? new(ReadinessStates.NotReady, fault, MustLeave: true) : null;
+        VirtualAddresses.Of(input.Cib.Configuration.WithTemplate(input.Primitive))
+            .Select(address => FaultOf(input.Cib, input.Self, address)).FirstOrDefault(one => one is not null)
+            is { } fault ? new(ReadinessStates.NotReady, fault, MustLeave: true) : null;
 
     /// <summary>Returns the state after an observation.</summary>
     public static ReadinessState After(ReadinessState state, ReadinessInput input, TimeSpan now)
@@ -77,12 +78,19 @@ internal static class ReachRules
             ResourceReadiness.Of(node, input.Primitive.Id) is { IsStillUnreachable: true, IsFirstTried: true })?.Name;
     }
 
-    private static string? NetworkFault(Cib cib, string self) =>
+    // Lost pings alone move nothing, because the fault may be the third party's.
+    private static string? FaultOf(Cib cib, string self, IPAddress address) =>
         PacketLossReport.IsAtFault(cib, self) ? "it loses packets to all other nodes"
         : ThirdPartyReport.Of(cib.Status.Find(self)) is not { } own
             || !ThirdPartyReport.StillWithGateway(cib, own).Any() ? null
-        : own.Gateway == GatewayStates.NoRoute ? "it has lost its default route"
-        : own.ServesNobody ? "its gateway has stopped answering it, and no client was served" : null;
+        : Standings.FaultOf(own, ThirdPartyReport.OfRunning(cib).Select(one => one.Report), address) switch
+        {
+            NetworkFault.NoAddress => "it has lost its link or its own address in that subnet",
+            NetworkFault.NoRoute => "it has lost its default route",
+            NetworkFault.GatewaySilent or NetworkFault.Isolated =>
+                "its gateway has stopped answering it, and no client was served",
+            _ => null,
+        };
 
     private static ResourceReadiness Finding(ReadinessInput input, string failure)
     {

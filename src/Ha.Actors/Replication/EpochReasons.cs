@@ -63,8 +63,8 @@ internal static class EpochReasons
 
         if (state.WasActive && UnfencedPairRules.PeerToAssumeOff(state) is { } peer)
         {
-            return $"{peer} is unreachable. This node continues alone as soon as its gateway or another third party answers a ping. "
-                + $"If this persists, check this node's network and firewall. If you have verified that {peer} is powered off, run 'ha node confirm-off {peer}'.";
+            return $"{peer} is unreachable. This node continues alone as soon as it reaches its gateway or serves a client, and {peer} answers for no virtual IP. "
+                + $"If this persists, check the link between the nodes, and this node's network and firewall. If you have verified that {peer} is powered off, run 'ha node confirm-off {peer}'.";
         }
 
         if (state.WasActive && WithoutDaemons(state, missing) is { } waiting)

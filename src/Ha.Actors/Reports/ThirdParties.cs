@@ -10,9 +10,11 @@ namespace Ha.Actors.Reports;
 /// <summary>Pings the hosts that <see cref="ThirdPartyRules"/> choose.</summary>
 internal static class ThirdParties
 {
-    private const int ObservationsBetweenBursts = 30;
+    private const int ObservationsBetweenTests = 30;
     private const int ObservationsWithoutClients = 2;
-    private const int MaxWatched = 4;
+
+    // The first test of a link may fall into the peer's boot.
+    private const int QuickLinkTests = 3;
 
     // Below the delay of a warning, so that the nodes agree before an alert is due.
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
@@ -23,9 +25,11 @@ internal static class ThirdParties
     private static readonly TimeSpan s_lossInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns the source of this node's <see cref="ThirdPartyReport"/>.</summary>
-    public static ReportSource Source(IHostNetwork network)
+    /// <param name="network">The host's network.</param>
+    /// <param name="noticesSilence">False with corosync, which reports a lost peer too late to look for it.</param>
+    public static ReportSource Source(IHostNetwork network, bool noticesSilence)
     {
-        var search = new Search();
+        var search = new Search(noticesSilence);
         return new ReportSource.Observed(AttributeKeys.ThirdParties.Name, view => Observe(network, view, search))
         {
             Interval = s_interval,
@@ -34,46 +38,20 @@ internal static class ThirdParties
         };
     }
 
-    /// <summary>Finds out for a fence race whether this node reaches the addresses, and whether it loses
-    /// packets.</summary>
-    public static async Task<Reach> Ask(IHostNetwork network, Cib cib, string self, ValueList<string> addresses)
-    {
-        var any = AnyAnswers(network, cib, addresses);
-        var reach = ThirdPartyRules.SteadyOf(cib, self) is { } steady ? await Burst(network, steady) : Reach.No;
-        return reach == Reach.No && await any ? Reach.Yes : reach;
-    }
-
-    // Returns as soon as one of the addresses answers.
-    private static async Task<bool> AnyAnswers(IHostNetwork network, Cib cib, ValueList<string> addresses)
-    {
-        var pending = addresses.Select(address => Ask(network, cib, address)).ToList();
-        while (pending.Count > 0)
-        {
-            var done = await Task.WhenAny(pending);
-            if (await done)
-            {
-                return true;
-            }
-
-            pending.Remove(done);
-        }
-
-        return false;
-    }
-
     private static async Task<string?> Observe(IHostNetwork network, ReplicaView view, Search search)
     {
-        var found = await network.Survey(ThirdPartyRules.VirtualIps(view.Cib.Configuration));
+        var found = await network.Survey(ThirdPartyRules.VirtualIps(view.Cib.Configuration), isFresh: false);
         var candidates = ThirdPartyRules.Candidates(view.Cib, view.Self, found);
         var isRepeat = search.IsOn && candidates == search.Asked && ++search.Rounds * s_searchInterval < s_interval;
-        var answers = isRepeat ? [] : await Task.WhenAll(candidates.Select(one => Ask(network, view.Cib, one)));
+        var answers = isRepeat ? []
+            : await Task.WhenAll(candidates.Select(one => NetworkInquiry.Ping(network, view.Cib, one)));
         var answered = candidates.Zip(answers).Where(one => one.Second).Select(one => one.First).ToValueList();
-        var report = ThirdPartyRules.Next(view.Cib, view.Self, found, answered)
-            with { Gateway = ThirdPartyRules.GatewayOf(view.Cib, view.Self, found, answered) };
+        var report = ThirdPartyRules.Next(view.Cib, view.Self, found, answered);
         search.IsOn = report.Known is [] && ThirdPartiesOption.Of(view.Cib.Configuration) is null;
         (search.Asked, search.Rounds) = (candidates, isRepeat ? search.Rounds : 0);
         report = await WithClients(network, view, report, search);
-        return AttributeKeys.ThirdParties.Format(await WithBurst(network, view, report, search));
+        report = await WithBurst(network, view, report, search);
+        return AttributeKeys.ThirdParties.Format(report with { Link = await Link(network, view, found, search) });
     }
 
     // A firewall may drop only the pings. If the gateway is silent for all nodes, their reports agree by the second
@@ -87,9 +65,7 @@ internal static class ThirdParties
             return report;
         }
 
-        var nodes = ThirdPartyRules.OfNodes(view.Cib).ToValueList();
-        var seen = await Task.WhenAll(
-            ThirdPartyRules.ServicesOn(view.Cib, view.Self).Take(MaxWatched).Select(one => network.Watch(one, nodes)));
+        var seen = await NetworkInquiry.Watch(view.Cib, view.Self, network.Watch);
         search.WithoutClients = seen.Any(one => one.IsServed) ? 0 : search.WithoutClients + (seen is [] ? 0 : 1);
         return report with { ServesNobody = search.WithoutClients >= ObservationsWithoutClients };
     }
@@ -102,32 +78,48 @@ internal static class ThirdParties
             || PacketLossReport.ReportedBy(view.Cib, view.Self).Any();
         if (steady is not null && search.HasLoss)
         {
-            return report with { Steady = steady, LosesPings = await Burst(network, steady) == Reach.Partly };
+            // One short burst can miss the loss, so a finding lasts until the second one without it.
+            var losesPings = PingBursts.ReachOf(await NetworkInquiry.Burst(network, steady)) == Reach.Partly;
+            (losesPings, search.LostPings) = (losesPings || search.LostPings, losesPings);
+            return report with { Steady = steady, LosesPings = losesPings };
         }
 
         // Each address that answers gets one burst in turn, until one has answered it.
+        search.LostPings = false;
         if (report.Answers && !report.Known.Contains(steady) && search.UntilBurst-- <= 0)
         {
             var address = report.Known[search.Bursts++ % report.Known.Length];
-            search.UntilBurst = search.Bursts < report.Known.Length ? 0 : ObservationsBetweenBursts;
-            steady = await Burst(network, address) == Reach.Yes ? address : steady;
+            search.UntilBurst = search.Bursts < report.Known.Length ? 0 : ObservationsBetweenTests;
+            steady = PingBursts.IsWhole(await network.Burst(address, PingBursts.FirstPings)) ? address : steady;
         }
 
         return report with { Steady = steady };
     }
 
-    private static async Task<Reach> Burst(IHostNetwork network, string address) =>
-        ThirdPartyRules.ReachOf(await network.CountAnswers(address, ThirdPartyRules.BurstPings));
+    private static async Task<PeerLink?> Link(
+        IHostNetwork network, ReplicaView view, ClientNetwork found, Search search)
+    {
+        var link = search.NoticesSilence ? SubnetRules.LinkOf(view.Cib, view.Self, found) : null;
+        search.LinkTests = link == search.Link ? search.LinkTests : 0;
+        (search.IsLinkProven, search.Link) = (search.IsLinkProven && link == search.Link, link);
+        if (link is not null && !search.IsLinkProven && search.LinkTests++ % ObservationsBetweenTests < QuickLinkTests)
+        {
+            search.IsLinkProven = await network.Probe(link, acknowledges: false) is { HasRouter: true, IsTwoWay: true };
+        }
 
-    private static Task<bool> Ask(IHostNetwork network, Cib cib, string address) =>
-        network.Answers(address, isNeighbor: ThirdPartiesOption.Of(cib.Configuration) is null);
+        return search.IsLinkProven ? link : null;
+    }
 
     // Only one observation runs at a time.
-    private sealed class Search
+    private sealed class Search(bool noticesSilence)
     {
+        public bool NoticesSilence => noticesSilence;
+
         public bool IsOn { get; set; }
 
         public bool HasLoss { get; set; }
+
+        public bool LostPings { get; set; }
 
         public int WithoutClients { get; set; }
 
@@ -138,5 +130,11 @@ internal static class ThirdParties
         public int Bursts { get; set; }
 
         public int UntilBurst { get; set; }
+
+        public PeerLink? Link { get; set; }
+
+        public bool IsLinkProven { get; set; }
+
+        public int LinkTests { get; set; }
     }
 }

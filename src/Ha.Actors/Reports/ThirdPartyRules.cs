@@ -13,11 +13,6 @@ namespace Ha.Actors.Reports;
 /// the third parties of its peers, so that their results can be compared.</remarks>
 internal static class ThirdPartyRules
 {
-    /// <summary>The size of a burst. It misses a loss of 30 % once in a hundred times, and takes one of 1 % for a fault
-    /// once in several thousand.</summary>
-    public const int BurstPings = 30;
-
-    private const int MinLostPings = 4;
     private const int MaxKnown = 3;
 
     private static readonly ResourceCache<ValueList<IPAddress>> s_virtualIps = new(configuration =>
@@ -33,65 +28,65 @@ internal static class ThirdPartyRules
         Witnesses.OtherNodes(configuration) is { Count: > 1 } hosts && hosts.Any(node => node.Name == self);
 
     /// <summary>Returns the addresses to ping, in order of preference.</summary>
-    public static ValueList<string> Candidates(Cib cib, string self, ClientNetwork network)
-    {
-        if (ThirdPartiesOption.Of(cib.Configuration) is { } named)
-        {
-            return [.. named.Except(OfCluster(cib, network))];
-        }
+    public static ValueList<string> Candidates(Cib cib, string self, ClientNetwork network) => Candidates(
+        cib, self, network, asksNeighbors: ThirdPartyReport.Of(cib.Status.Find(self)) is not { Answers: true });
 
-        var own = ThirdPartyReport.Of(cib.Status.Find(self));
-        var known = cib.Status.Nodes.SelectMany(node => ThirdPartyReport.Of(node)?.Known ?? []);
-        var neighbors = known.Order(StringComparer.Ordinal).Concat(own is { Answers: true } ? [] : network.Neighbors);
-        var onLink = neighbors.Where(text =>
-            AddressText.ParseWithZone(text) is { } address && network.Subnets.Any(subnet => subnet.Contains(address)));
-
-        // A peer that has not listed its addresses could be taken for a third party.
-        var areNodesKnown = cib.Status.Nodes.All(node => node.Name == self || node.IsMember != true
-            || ThirdPartyReport.Of(node) is not null || Witnesses.Contains(cib.Configuration, node.Name));
-        return
-        [
-            .. network.Gateways.Concat(onLink.Where(one => areNodesKnown || own?.Known.Contains(one) is true))
-                .Except(OfCluster(cib, network)).Take(ThirdPartiesOption.MaxAddresses),
-        ];
-    }
+    /// <summary>Returns the addresses to ping for <see cref="FaultNow"/>.</summary>
+    public static IEnumerable<string> ForInquiry(Cib cib, string self, ClientNetwork network) =>
+        ForRace(cib, self).Union(Candidates(cib, self, network, asksNeighbors: true));
 
     /// <summary>Returns the report after the candidates have been pinged.</summary>
     public static ThirdPartyReport Next(Cib cib, string self, ClientNetwork network, ValueList<string> answered)
     {
-        string[] own = [.. network.Own];
-        if (!answered.IsEmpty)
+        var subnets = SubnetRules.Next(cib, self, network, answered);
+        var report = new ThirdPartyReport(
+            [.. network.Own], [], Answers: !answered.IsEmpty, [], Gateway: SubnetRules.WorstOf(subnets),
+            Subnets: subnets, Macs: [.. network.Macs]);
+        if (report.Answers)
         {
             var peers = cib.Status.Nodes.Where(node => node.IsMember == true && node.Name != self);
-            return new(own, [.. answered.Take(MaxKnown)], Answers: true, [.. peers.Select(node => node.Name)]);
+            return report with { Known = [.. answered.Take(MaxKnown)], Peers = [.. peers.Select(node => node.Name)] };
         }
 
         if (ThirdPartyReport.Of(cib.Status.Find(self)) is not { } last)
         {
-            return new(own, [], Answers: false, []);
+            return report;
         }
 
-        var known = StillValid(cib, self);
         var mayBeOwnFault = ThirdPartyReport.HasLostPeer(cib, self)
             || ThirdPartyReport.ReachedBy(cib, last).Any(node => node != self);
-        return new(own, [.. known], Answers: false, mayBeOwnFault ? last.Peers : []);
+        return report with { Known = [.. StillValid(cib, self)], Peers = mayBeOwnFault ? last.Peers : [] };
     }
 
-    /// <summary>Returns the <see cref="ThirdPartyReport.Gateway"/> after the candidates have been pinged.</summary>
-    public static string? GatewayOf(Cib cib, string self, ClientNetwork network, ValueList<string> answered)
+    /// <summary>Returns the fault of a node that cannot publish a report, by comparing what it has just seen with the
+    /// last reports of all nodes.</summary>
+    /// <param name="cib">The last committed state.</param>
+    /// <param name="self">The node.</param>
+    /// <param name="network">Its network now.</param>
+    /// <param name="answered">The addresses that have answered a ping.</param>
+    /// <param name="burst">The result of a burst to its steady address.</param>
+    /// <param name="isServing">True if it has served a client.</param>
+    public static NetworkFault FaultNow(
+        Cib cib, string self, ClientNetwork network, ValueList<string> answered, Reach burst, bool isServing)
     {
-        var last = ThirdPartyReport.Of(cib.Status.Find(self))?.Gateway;
-        if (network.Gateways.IsEmpty)
+        // An address that answers one ping and none of a burst loses most of them.
+        var report = Next(cib, self, network, answered) with
         {
-            return last is null || ManagesRoutes(cib.Configuration) ? null : GatewayStates.NoRoute;
-        }
-
-        // The addresses that an administrator has named stand for the gateway.
-        var named = ThirdPartiesOption.Of(cib.Configuration);
-        return answered.Intersect(named ?? network.Gateways).Any() ? GatewayStates.Answers
-            : last is GatewayStates.Answers or GatewayStates.Silent && named is not [] ? GatewayStates.Silent
-            : GatewayStates.NeverAnswered;
+            Known = [.. ForRace(cib, self)], ServesNobody = !isServing,
+            LosesPings = burst == Reach.Partly || (burst == Reach.No && answered.Contains(SteadyOf(cib, self))),
+        };
+        return Standings.FaultOf(report, cib.Status.Nodes.Select(ThirdPartyReport.Of).OfType<ThirdPartyReport>());
     }
+
+    /// <summary>Returns the virtual IPs that a node may have.</summary>
+    public static ValueList<IPAddress> AddressesOn(Cib cib, string self) =>
+    [
+        .. from primitive in cib.Configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
+           where cib.Status.Find(self)?.HistoryOf(primitive.Id) is { } history
+               && ActivityChecks.Of(history) != Activity.Stopped
+           from address in VirtualAddresses.Of(cib.Configuration.WithTemplate(primitive))
+           select address,
+    ];
 
     /// <summary>Returns where clients connect to a node. An address without a checked service has the port 0.</summary>
     public static IEnumerable<IPEndPoint> ServicesOn(Cib cib, string self)
@@ -118,13 +113,27 @@ internal static class ThirdPartyRules
         ThirdPartyReport.Of(cib.Status.Find(self))?.Steady is { } one && !OfNodes(cib).Contains(one)
         && (ThirdPartiesOption.Of(cib.Configuration)?.Contains(one) ?? true) ? one : null;
 
-    /// <summary>Returns what the answers to a burst show.</summary>
-    public static Reach ReachOf(int answers) =>
-        answers == 0 ? Reach.No : BurstPings - answers >= MinLostPings ? Reach.Partly : Reach.Yes;
+    private static ValueList<string> Candidates(Cib cib, string self, ClientNetwork network, bool asksNeighbors)
+    {
+        if (ThirdPartiesOption.Of(cib.Configuration) is { } named)
+        {
+            return [.. named.Except(OfCluster(cib, network))];
+        }
 
-    private static bool ManagesRoutes(Configuration configuration) =>
-        configuration.Resources.SelectMany(ResourceTree.PrimitivesOutsideBundles)
-            .Any(one => configuration.WithTemplate(one).Agent?.Type is "Route");
+        var own = ThirdPartyReport.Of(cib.Status.Find(self));
+        var known = cib.Status.Nodes.SelectMany(node => ThirdPartyReport.Of(node)?.Known ?? []);
+        var onLink = known.Order(StringComparer.Ordinal).Concat(asksNeighbors ? network.Neighbors : []).Where(text =>
+            AddressText.ParseWithZone(text) is { } address && network.Subnets.Any(one => one.Prefix.Contains(address)));
+
+        // A peer that has not listed its addresses could be taken for a third party.
+        var areNodesKnown = cib.Status.Nodes.All(node => node.Name == self || node.IsMember != true
+            || ThirdPartyReport.Of(node) is not null || Witnesses.Contains(cib.Configuration, node.Name));
+        return
+        [
+            .. network.Gateways.Concat(onLink.Where(one => areNodesKnown || own?.Known.Contains(one) is true))
+                .Except(OfCluster(cib, network)).Take(ThirdPartiesOption.MaxAddresses),
+        ];
+    }
 
     // The option may have changed, or an address may have turned out to be a node's.
     private static ValueList<string> StillValid(Cib cib, string self)
@@ -138,6 +147,7 @@ internal static class ThirdPartyRules
     public static IEnumerable<string> OfNodes(Cib cib) =>
         cib.Status.Nodes.SelectMany(node => ThirdPartyReport.Of(node)?.Own ?? []);
 
-    private static IEnumerable<string> OfCluster(Cib cib, ClientNetwork network) =>
+    /// <summary>Returns the addresses that are no third parties.</summary>
+    public static IEnumerable<string> OfCluster(Cib cib, ClientNetwork network) =>
         [.. OfNodes(cib), .. network.Own, .. VirtualIps(cib.Configuration).Select(one => one.ToString())];
 }

@@ -53,7 +53,7 @@ public sealed class StoreActor(IActorRef replica, NodePorts ports) : UntypedActo
                 _isProposing = false;
                 break;
             case Internal.Reached reached:
-                ScheduleClaim(reached.Reach);
+                ScheduleClaim(reached.Fault);
                 break;
             case Internal.ClaimDue due:
                 Claim(due.Claim);
@@ -84,24 +84,23 @@ public sealed class StoreActor(IActorRef replica, NodePorts ports) : UntypedActo
         }
 
         _isClaiming = true;
-        if (ports.Network is { } network && StoreMachine.MayRace(view, claim)
-            && ThirdPartyRules.ForRace(view.Cib, view.Self) is [_, ..] addresses)
+        if (ports.Network is { } network && StoreMachine.MayRace(view, claim))
         {
             Context.Run(
-                () => ThirdParties.Ask(network, view.Cib, view.Self, addresses), reach => new Internal.Reached(reach),
-                _ => new Internal.Reached(Reach.Unknown));
+                () => NetworkInquiry.Run(network, view.Cib, view.Self, StoreMachine.WatchTime),
+                answer => new Internal.Reached(answer.Fault), _ => new Internal.Reached(NetworkFault.None));
             return;
         }
 
-        ScheduleClaim(Reach.Unknown);
+        ScheduleClaim(NetworkFault.None);
     }
 
-    private void ScheduleClaim(Reach reach)
+    private void ScheduleClaim(NetworkFault fault)
     {
         _isClaiming = _view!.DueClaim is not null;
         if (_view.DueClaim is { } claim)
         {
-            var wait = StoreMachine.ClaimAt(_view, claim, LostAt, reach) - Context.Now;
+            var wait = StoreMachine.ClaimAt(_view, claim, LostAt, fault) - Context.Now;
             Timers.After("claim", new Internal.ClaimDue(claim), wait > TimeSpan.Zero ? wait : TimeSpan.Zero);
         }
     }
@@ -183,7 +182,7 @@ public sealed class StoreActor(IActorRef replica, NodePorts ports) : UntypedActo
 
         public sealed record MayPropose : Internal;
 
-        public sealed record Reached(Reach Reach) : Internal;
+        public sealed record Reached(NetworkFault Fault) : Internal;
 
         public sealed record ClaimDue(DueClaim Claim) : Internal;
 

@@ -1,4 +1,3 @@
-using Ha.Actors.Fencing;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Keys;
@@ -167,16 +166,18 @@ internal static class StoreMachine
             ?? ReportRules.Pending(view, AttributeKeys.WitnessStore.Name, StoreReport.Pass(target.Epoch.Number));
     }
 
+    /// <summary>How long a node whose pings are lost looks for served clients, without missing its turn.</summary>
+    public static TimeSpan WatchTime => s_turn / 3;
+
     /// <summary>Returns true if the peer may be claiming the record at the same moment.</summary>
     public static bool MayRace(ReplicaView view, DueClaim claim) =>
         !view.Hosts.Contains(claim.Peer) && view.Cib.Status.Find(claim.Peer) is { Expected: "member" };
 
-    /// <summary>Returns when a node claims the record. The one that runs more goes first, unless it has lost its third
-    /// parties.</summary>
-    public static TimeSpan ClaimAt(ReplicaView view, DueClaim claim, TimeSpan lostAt, Reach reach)
+    /// <summary>Returns when a node claims the record. The one that serves goes first, unless its network has a
+    /// fault. The watchdog leaves no time for a third rank.</summary>
+    public static TimeSpan ClaimAt(ReplicaView view, DueClaim claim, TimeSpan lostAt, NetworkFault fault)
     {
-        var turns = (FenceRaceRules.Loses(view.Cib, view.Self, claim.Peer) ? 1 : 0)
-            + (reach is Reach.No or Reach.Partly ? 2 : 0);
+        var turns = (Standings.Yields(view.Cib, view.Self, claim.Peer) ? 1 : 0) + (fault == NetworkFault.None ? 0 : 2);
         var at = MayRace(view, claim) ? lostAt + (s_turn * turns) : lostAt;
         return at > claim.NotBefore ? at : claim.NotBefore;
     }

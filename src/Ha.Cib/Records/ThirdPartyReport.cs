@@ -19,16 +19,6 @@ public enum Reach
     Partly,
 }
 
-/// <summary>What a node knows about the gateway of its clients' network. The values are a stored format.</summary>
-public static class GatewayStates
-{
-    /// <summary>The node has a route through it, and it answers pings, or never has.</summary>
-    public const string Answers = "answers", NeverAnswered = "never-answered";
-
-    /// <summary>It no longer answers, or the route through it is gone.</summary>
-    public const string Silent = "silent", NoRoute = "no-route";
-}
-
 /// <summary>The third parties that a node pings to find out whether it can serve clients. It is a stored
 /// format.</summary>
 /// <param name="Own">The node's addresses on the clients' network, which are no third parties for its peers.</param>
@@ -38,11 +28,15 @@ public static class GatewayStates
 /// <param name="Steady">An address that has answered a whole burst of pings. Many routers limit their rate, so only
 /// such a one can show that packets are lost.</param>
 /// <param name="LosesPings">True if that address showed so while the node was also losing packets to a peer.</param>
-/// <param name="Gateway">One of the <see cref="GatewayStates"/>; null if the node has never had a gateway.</param>
+/// <param name="Gateway">The worst state of the gateways of its subnets; null if it has never had a gateway.</param>
 /// <param name="ServesNobody">True if no client was served here after the gateway had stopped answering.</param>
+/// <param name="Subnets">The subnets of its virtual IPs, or else those of its cluster addresses; null from 1.1.</param>
+/// <param name="Macs">The MAC addresses with which it answers for virtual IPs.</param>
+/// <param name="Link">Where it can look for the other host of its pair; null if nowhere.</param>
 public sealed record ThirdPartyReport(
     string[] Own, string[] Known, bool Answers, string[] Peers, string? Steady = null, bool LosesPings = false,
-    string? Gateway = null, bool ServesNobody = false)
+    string? Gateway = null, bool ServesNobody = false, SubnetReport[]? Subnets = null, string[]? Macs = null,
+    PeerLink? Link = null)
 {
     /// <summary>Returns a node's report, or null if it has published none.</summary>
     public static ThirdPartyReport? Of(NodeState? node) => AttributeKeys.ThirdParties.Of(node);
@@ -75,11 +69,28 @@ public sealed record ThirdPartyReport(
             && Of(node) is { Answers: true } other && other.Known.Intersect(report.Known).Any()
         select node.Name;
 
-    /// <summary>Returns the running nodes that still have what a node has lost of its gateway.</summary>
+    /// <summary>Returns the running nodes that still have something that a node has lost in one of its
+    /// subnets.</summary>
     public static IEnumerable<string> StillWithGateway(Cib cib, ThirdPartyReport report) =>
+        from one in OfRunning(cib) where report.AllSubnets().Any(one.Report.StillHas) select one.Node;
+
+    /// <summary>Returns the reports of the running nodes.</summary>
+    public static IEnumerable<(string Node, ThirdPartyReport Report)> OfRunning(Cib cib) =>
         from node in cib.Status.Nodes
-        where node is { IsMember: true, IsProcessUp: true } && (report.Gateway, Of(node)?.Gateway)
-            is (GatewayStates.Silent or GatewayStates.NoRoute, GatewayStates.Answers)
-            or (GatewayStates.NoRoute, GatewayStates.NeverAnswered)
-        select node.Name;
+        where node is { IsMember: true, IsProcessUp: true }
+        let report = Of(node)
+        where report is not null
+        select (node.Name, report);
+
+    /// <summary>Returns the subnets. A report of 1.1 has one state for both families; remove that case in
+    /// 1.3.</summary>
+    public SubnetReport[] AllSubnets() => Subnets ?? [new("0.0.0.0", 0, Gateway), new("::", 0, Gateway)];
+
+    /// <summary>True if this node has what another report has lost in a subnet. If the nodes are in different subnets,
+    /// those of one family are compared.</summary>
+    public bool StillHas(SubnetReport lost) =>
+        (Array.Find(AllSubnets(), lost.IsSame) ?? Array.Find(AllSubnets(), one => one.IsV6() == lost.IsV6())) is { } own
+        && (lost.Gateway, own.Gateway) is (GatewayStates.Silent, GatewayStates.Answers)
+            or (GatewayStates.NoRoute, GatewayStates.Answers or GatewayStates.NeverAnswered)
+            or (GatewayStates.NoAddress, not GatewayStates.NoAddress);
 }

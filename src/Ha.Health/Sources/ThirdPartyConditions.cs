@@ -54,9 +54,14 @@ internal static class ThirdPartyConditions
 
     private static IEnumerable<Condition> OfGateway(Cib cib, string node, ThirdPartyReport report) =>
         ThirdPartyReport.StillWithGateway(cib, report).ToList() is not [_, ..] others ? []
+        : Array.Find(report.AllSubnets(), one => one.Gateway == GatewayStates.NoAddress) is { } subnet
+            ? [Lost.Of(node, $"{node} has lost its link or its own address in {subnet.Address}/{subnet.Length}, unlike {CauseText.Join(others)}.", $"ip address  (on {node})")]
         : report.Gateway == GatewayStates.NoRoute
-            ? [Lost.Of(node, $"{node} has lost its default route, unlike {CauseText.Join(others)}, so it cannot answer clients in other networks.", $"ip route  (on {node})")]
+            ? [Lost.Of(node, $"{node} has lost its default route, unlike {CauseText.Join(others)}, so it cannot answer clients in other networks.", $"{RouteCommand(report)}  (on {node})")]
             : [Lost.Of(node, $"{node} gets no answer to a ping from its gateway, unlike {CauseText.Join(others)}.", $"Check the firewall of {node}, and its link to the clients' network.")];
+
+    private static string RouteCommand(ThirdPartyReport report) =>
+        report.AllSubnets().Any(one => one.Gateway == GatewayStates.NoRoute && !one.IsV6()) ? "ip route" : "ip -6 route";
 
     private static IEnumerable<string> UnverifiedAddresses(HealthInput input, string node)
     {

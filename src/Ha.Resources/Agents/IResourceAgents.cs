@@ -119,6 +119,10 @@ public sealed record FenceRequest
     /// power.</summary>
     public bool NeedsPowerSwitch { get; init; }
 
+    /// <summary>True if this "off" is the first half of a reboot. An agent that cannot switch the host on again gets
+    /// "reboot" instead.</summary>
+    public bool IsForReboot { get; init; }
+
     /// <summary>How often the agent may be called within the timeout, until it succeeds.</summary>
     public int Tries { get; init; } = 1;
 }

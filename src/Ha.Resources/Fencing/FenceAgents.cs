@@ -69,6 +69,10 @@ public sealed class FenceAgents(string directory, SecretStore secrets) : IFenceA
             };
         }
 
+        // The regular status queries have usually fetched the metadata.
+        request = request.IsForReboot && CachedCapabilities(request.Agent) is not { IsPowerSwitch: true }
+            ? request with { Action = "reboot" } : request;
+
         // Try the action before fetching the agent's metadata, which would delay fencing by about a second. The
         // metadata is fetched only if the attempt fails.
         var known = CachedCapabilities(request.Agent);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents.Vip;
 using Ha.Resources.Checks;
 
@@ -19,14 +20,15 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
 
     // Listing the interfaces is slow on a host with many containers, and reading the neighbors is not.
     private const long InterfaceListMs = 9000;
+    private const int DiscardPort = 9;
 
     private (ValueList<IPAddress> VirtualIps, long At, ClientNetwork Network, string[] Names)? _surveyed;
 
     /// <inheritdoc/>
-    public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps) => Task.Run(() =>
+    public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps, bool isFresh) => Task.Run(() =>
     {
         var now = TimeProvider.System.GetTimestamp();
-        if (_surveyed is not { } known || known.VirtualIps != virtualIps
+        if (isFresh || _surveyed is not { } known || known.VirtualIps != virtualIps
             || TimeProvider.System.GetElapsedTime(known.At, now).TotalMilliseconds > InterfaceListMs)
         {
             var (network, names) = ListInterfaces(virtualIps);
@@ -39,19 +41,26 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
     private (ClientNetwork Network, string[] Names) ListInterfaces(ValueList<IPAddress> virtualIps)
     {
         var all = Interfaces().Select(nic => (
-            nic.Name, Properties: nic.GetIPProperties(),
-            Addresses: AddressesOf(nic).Where(one => !virtualIps.Contains(one.Address)).ToList())).ToList();
-        var serving = all.FindAll(nic => nic.Addresses.Exists(one => virtualIps.Any(SubnetOf(one).Contains)));
+            Nic: nic, Addresses: AddressesOf(nic).Where(one => !virtualIps.Contains(one.Address)).ToList())).ToList();
         var cluster = clusterAddresses();
-        var chosen = serving.Count > 0
-            ? serving : all.FindAll(nic => nic.Addresses.Exists(one => cluster.Contains(one.Address)));
-        var own = chosen.SelectMany(nic => nic.Addresses).ToList();
+        var hasVirtualIp = all.Exists(nic => nic.Addresses.Exists(one => virtualIps.Any(SubnetOf(one).Contains)));
+        bool Serves(UnicastIPAddressInformation own) =>
+            hasVirtualIp ? virtualIps.Any(SubnetOf(own).Contains) : cluster.Contains(own.Address);
+        var chosen = all.FindAll(nic => nic.Addresses.Exists(Serves));
+        var subnets =
+            from nic in chosen
+            let hops = nic.Nic.GetIPProperties().GatewayAddresses.Select(one => one.Address)
+                .Except([IPAddress.Any, IPAddress.IPv6Any]).ToList()
+            from own in nic.Addresses.Where(Serves)
+            select new ClientSubnet(
+                SubnetOf(own), $"{own.Address}",
+                [.. hops.Where(hop => hop.AddressFamily == own.Address.AddressFamily).Select(hop => $"{hop}")],
+                HasDefaultRoute(own.Address));
         var network = new ClientNetwork(
-            [.. own.Select(one => one.Address.ToString())], [.. own.Select(SubnetOf)],
-            [.. chosen.SelectMany(nic => nic.Properties.GatewayAddresses).Select(one => one.Address)
-                .Where(one => !one.Equals(IPAddress.Any) && !one.Equals(IPAddress.IPv6Any)).Select(one => $"{one}")],
-            []);
-        return (network, [.. chosen.Select(nic => nic.Name)]);
+            [.. chosen.SelectMany(nic => nic.Addresses).Select(one => $"{one.Address}")],
+            [.. subnets.DistinctBy(one => one.Prefix)], [],
+            [.. chosen.Select(nic => AddressClaims.TextOf(nic.Nic.GetPhysicalAddress())).Where(mac => mac.Length > 0)]);
+        return (network, [.. chosen.Select(nic => nic.Nic.Name)]);
     }
 
     /// <inheritdoc/>
@@ -63,7 +72,7 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         && await NetworkProbe.AnswersPing(host, s_pingTimeout, CancellationToken.None));
 
     /// <inheritdoc/>
-    public Task<int> CountAnswers(string address, int pings) => Task.Run(async () =>
+    public Task<ValueList<bool>> Burst(string address, int pings) => Task.Run(async () =>
     {
         var answers = new List<Task<bool>>();
         while (answers.Count < pings && AddressText.ParseWithZone(address) is { } host)
@@ -72,7 +81,28 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
         }
 
-        return (await Task.WhenAll(answers)).Count(isAnswered => isAnswered);
+        return (await Task.WhenAll(answers)).ToValueList();
+    });
+
+    /// <inheritdoc/>
+    public Task<LinkRound> Probe(PeerLink link, bool acknowledges) => Task.Run(async () =>
+    {
+        try
+        {
+            if (AddressText.Parse(link.Own) is { } own && AddressText.Parse(link.Peer) is { } peer
+                && AddressText.ParseWithZone(link.Router) is { } router
+                && PacketSockets.EthernetOf(InterfaceOf(own), own) is var (device, mac))
+            {
+                return await new LinkProbes(own, peer, router, mac).Run(device, acknowledges);
+            }
+        }
+        catch (SocketException)
+        {
+            // The interface has gone down, or the daemon may not capture packets.
+        }
+
+        await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System);
+        return new LinkRound(false, false, false);
     });
 
     /// <inheritdoc/>
@@ -80,8 +110,12 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         Task.Run(() => ServiceCapture.Run(service, nodes, InterfaceOf(service.Address)));
 
     /// <inheritdoc/>
-    public Task<bool> IsClaimed(IPAddress address) =>
-        Task.Run(() => ServiceCapture.IsClaimed(address, InterfaceOf(address)));
+    public Task<ClientActivity> Glance(IPEndPoint service, ValueList<string> nodes, TimeSpan limit) =>
+        Task.Run(() => ServiceCapture.Glance(service, nodes, limit));
+
+    /// <inheritdoc/>
+    public Task<ValueList<string>> Claimants(IPAddress address, bool isUrgent) =>
+        Task.Run(() => AddressClaims.Of(address, InterfaceOf(address), isUrgent, defends: false));
 
     /// <inheritdoc/>
     public async Task<bool> IsFiltered(string address, int port) => AddressText.ParseWithZone(address) is { } host
@@ -93,6 +127,23 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         let fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
         where fields is [_, _, "0x2" or "0x6", _, _, var name] && interfaces.Contains(name)
         select fields[0];
+
+    // Connecting a datagram socket only looks up the route. The destinations are reserved for documentation.
+    private static bool HasDefaultRoute(IPAddress own)
+    {
+        var outside = AddressText.Parse(own.AddressFamily == AddressFamily.InterNetwork ? "203.0.113.254" : "3fff::1")!;
+        try
+        {
+            using var socket = new Socket(own.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Bind(new IPEndPoint(own, 0));
+            socket.Connect(outside, DiscardPort);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
 
     private static NetworkInterface? InterfaceOf(IPAddress neighbor) => Interfaces()
         .FirstOrDefault(nic => AddressesOf(nic).Any(one => SubnetOf(one).Contains(neighbor)));

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Ha.Resources.Agents.Vip;
 
 namespace Ha.Resources.Network;
 
@@ -29,7 +31,9 @@ internal sealed class PacketAddress(ushort type, int device, byte[] mac) : EndPo
 /// <summary>Opens packet sockets with filters in classic BPF. Source: the kernel's filter.rst.</summary>
 internal static class PacketSockets
 {
-    private const ushort AllTypes = 3;
+    // Bounds the work on a busy host.
+    private const int MaxPacketsPerWait = 20_000;
+    private const ushort AllTypes = 3, Ipv4Type = 0x0800;
     private const ushort LoadByte = 0x30, LoadHalf = 0x28, LoadHalfAfterHeader = 0x48, LoadHeaderLength = 0xb1;
     private const ushort LoadWord = 0x20, ShiftRight = 0x74, IfEqual = 0x15, Return = 0x06;
 
@@ -64,11 +68,53 @@ internal static class PacketSockets
         ]);
     }
 
+    /// <summary>Opens a socket for the headers of the packets that an interface receives from an address.</summary>
+    public static Socket FromHost(IPAddress address, int device)
+    {
+        const uint keptBytes = 64;
+        var bytes = address.GetAddressBytes();
+        var (type, source) = bytes.Length == 4 ? (Ipv4Type, 12) : (AnnouncementCodec.Ipv6Type, 8);
+        var words = bytes.Length / 4;
+        IEnumerable<Instruction> Compare(int word) =>
+        [
+            new(LoadWord, 0, 0, (uint)(source + (4 * word))),
+            new(IfEqual, 0, (byte)((2 * (words - word)) - 1),
+                BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(4 * word))),
+        ];
+        return Open(SocketType.Dgram, type, device,
+            [.. Enumerable.Range(0, words).SelectMany(Compare), new(Return, 0, 0, keptBytes), new(Return, 0, 0, 0)]);
+    }
+
+    /// <summary>Returns the index and the MAC address of an interface, or null if it is no Ethernet.</summary>
+    public static (int Device, PhysicalAddress Mac)? EthernetOf(NetworkInterface? nic, IPAddress address) =>
+        nic?.GetPhysicalAddress() is not { } mac || mac.GetAddressBytes().Length != 6 ? null
+        : address.AddressFamily == AddressFamily.InterNetworkV6 ? (nic.GetIPProperties().GetIPv6Properties().Index, mac)
+        : (nic.GetIPProperties().GetIPv4Properties().Index, mac);
+
+    /// <summary>Passes on the packets that arrive within a time.</summary>
+    public static async Task Receive(Socket socket, TimeSpan time, Action<ReadOnlyMemory<byte>> onPacket)
+    {
+        using var end = new CancellationTokenSource(time);
+        var buffer = new byte[128];
+        try
+        {
+            for (var count = 0; count < MaxPacketsPerWait; count++)
+            {
+                onPacket(buffer.AsMemory(0, await socket.ReceiveAsync(buffer, end.Token)));
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The time is over.
+        }
+    }
+
     /// <summary>Opens a socket for the frames with ARP, or with neighbor advertisements, that an interface
     /// receives.</summary>
-    public static Socket ForAddressClaims(ushort type, int device, bool isV6)
+    public static Socket ForAddressClaims(int device, bool isV6)
     {
         const uint icmpv6 = 58, advertisement = 136, keptBytes = 128;
+        var type = isV6 ? AnnouncementCodec.Ipv6Type : AnnouncementCodec.ArpType;
         return Open(SocketType.Raw, type, device, !isV6 ? [new(Return, 0, 0, keptBytes)] :
         [
             new(LoadByte, 0, 0, 20), new(IfEqual, 0, 3, icmpv6), new(LoadByte, 0, 0, 54),

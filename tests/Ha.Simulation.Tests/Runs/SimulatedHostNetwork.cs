@@ -1,10 +1,11 @@
 using System.Net;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Network;
 
 namespace Ha.Simulation.Tests.Runs;
 
-/// <summary>One host's view of a network that has a gateway and no clients.</summary>
+/// <summary>One host's view of a network that has a gateway, no clients and no ARP.</summary>
 internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost host) : IHostNetwork
 {
     public const string Gateway = "10.0.0.254";
@@ -14,9 +15,12 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
 
     public static string AddressOf(SimulatedHost host) => $"10.0.0.{host.Number}";
 
-    public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps) => Task.FromResult(new ClientNetwork(
-        [AddressOf(host)], [new IPNetwork(new IPAddress([10, 0, 0, 0]), 24)],
-        host.HasDefaultRoute ? [Gateway] : [], []));
+    public Task<ClientNetwork> Survey(ValueList<IPAddress> virtualIps, bool isFresh)
+    {
+        var prefix = new IPNetwork(new IPAddress([10, 0, 0, 0]), 24);
+        ClientSubnet subnet = new(prefix, AddressOf(host), host.HasDefaultRoute ? [Gateway] : [], host.HasDefaultRoute);
+        return Task.FromResult(new ClientNetwork([AddressOf(host)], [subnet], [], []));
+    }
 
     public async Task<bool> Answers(string address, bool isNeighbor)
     {
@@ -25,13 +29,24 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
         return answers;
     }
 
-    public async Task<int> CountAnswers(string address, int pings) =>
-        await Answers(address, isNeighbor: true) ? pings * (100 - host.LostPingPercent) / 100 : 0;
+    // The step of 37 spreads the losses over the burst.
+    public async Task<ValueList<bool>> Burst(string address, int pings)
+    {
+        var answers = await Answers(address, isNeighbor: true);
+        return [.. Enumerable.Range(0, pings).Select(index => answers && index * 37 % 100 >= host.LostPingPercent)];
+    }
+
+    public Task<LinkRound> Probe(PeerLink link, bool acknowledges) =>
+        Task.FromResult(new LinkRound(false, false, false));
+
+    public Task<ClientActivity> Glance(IPEndPoint service, ValueList<string> nodes, TimeSpan limit) =>
+        Task.FromResult(new ClientActivity());
 
     public virtual Task<ClientActivity> Watch(IPEndPoint service, ValueList<string> nodes) =>
         Task.FromResult(new ClientActivity());
 
-    public virtual Task<bool> IsClaimed(IPAddress address) => Task.FromResult(false);
+    public virtual Task<ValueList<string>> Claimants(IPAddress address, bool isUrgent) =>
+        Task.FromResult<ValueList<string>>([]);
 
     public virtual Task<bool> IsFiltered(string address, int port) => Task.FromResult(!host.ReachesGateway);
 }

@@ -31,8 +31,9 @@ internal sealed class ServiceNetwork(SimulatedCluster cluster, SimulatedService 
         };
     }
 
-    public override Task<bool> IsClaimed(IPAddress address) =>
-        Task.FromResult(simulated.HasDuplicateAddress || simulated.HasUnusedDuplicate);
+    public override Task<ValueList<string>> Claimants(IPAddress address, bool isUrgent) =>
+        Task.FromResult<ValueList<string>>(
+            simulated.HasDuplicateAddress || simulated.HasUnusedDuplicate ? [OtherMac] : []);
 
     public override Task<bool> IsFiltered(string address, int port) => Task.FromResult(simulated.Has(
         cluster.Hosts.First(other => AddressOf(other) == address).Name, ServiceFault.Firewall,

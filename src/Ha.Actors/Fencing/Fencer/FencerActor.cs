@@ -4,7 +4,6 @@ using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.Actors.Runtime;
-using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 
 namespace Ha.Actors.Fencing.Fencer;
@@ -78,11 +77,20 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
             case FencerEffect.AskPower ask:
                 power.Tell(ask.Question);
                 break;
-            case FencerEffect.AskThirdParties ask:
+            case FencerEffect.AskNetwork ask:
                 Context.Run(
-                    () => ThirdParties.Ask(ports.Network!, ask.Cib, ports.Config.Self, ask.Addresses),
-                    reach => new FencerInput.ThirdPartiesAnswered(reach),
-                    _ => new FencerInput.ThirdPartiesAnswered(Reach.Unknown));
+                    () => NetworkInquiry.Run(ports.Network!, ask.Cib, ports.Config.Self, ask.WatchTime),
+                    answer => new FencerInput.NetworkAnswered(answer),
+                    _ => new FencerInput.NetworkAnswered(NetworkAnswer.Sound));
+                break;
+            case FencerEffect.ProbeLink probe:
+                Context.Run(
+                    () => ports.Network!.Probe(probe.Link, probe.Acknowledges),
+                    round => new FencerInput.LinkProbed(round),
+                    _ => new FencerInput.LinkProbed(new(false, false, false)));
+                break;
+            case FencerEffect.KeepRunning keep:
+                executor.Tell(new ExecutorMessage.KeepRunning(keep.Time));
                 break;
             case FencerEffect.StopEverything stop:
                 executor.Tell(new ExecutorMessage.StopEverything(stop.Reason));

@@ -1,7 +1,9 @@
 using Ha.Actors.Replication;
+using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
+using Ha.Resources.Network;
 
 namespace Ha.Actors.Fencing.Fencer;
 
@@ -24,7 +26,9 @@ internal closed record FencerInput
 
     public sealed record PowerAnswered(PowerQuestion Question, string OffBy) : FencerInput;
 
-    public sealed record ThirdPartiesAnswered(Reach Reach) : FencerInput;
+    public sealed record NetworkAnswered(NetworkAnswer Answer) : FencerInput;
+
+    public sealed record LinkProbed(LinkRound Round) : FencerInput;
 
     // Timers. One that names a job has no effect if the target has another job by then.
     public sealed record AttemptDue(string Target, string JobId) : FencerInput;
@@ -33,7 +37,7 @@ internal closed record FencerInput
 
     public sealed record PowerQuestionDue(PowerQuestion Question) : FencerInput;
 
-    public sealed record ThirdPartiesDue : FencerInput;
+    public sealed record InquiryDue : FencerInput;
 
     public sealed record SwitchOnDue(string Target) : FencerInput;
 
@@ -58,7 +62,11 @@ internal closed record FencerEffect
 
     public sealed record AskPower(PowerQuestion Question) : FencerEffect;
 
-    public sealed record AskThirdParties(Cib Cib, ValueList<string> Addresses) : FencerEffect;
+    public sealed record AskNetwork(Cib Cib, TimeSpan WatchTime) : FencerEffect;
+
+    public sealed record ProbeLink(PeerLink Link, bool Acknowledges) : FencerEffect;
+
+    public sealed record KeepRunning(TimeSpan Time) : FencerEffect;
 
     public sealed record StopEverything(string Reason) : FencerEffect;
 

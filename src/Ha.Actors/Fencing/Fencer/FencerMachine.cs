@@ -20,6 +20,7 @@ internal static class FencerMachine
     {
         var step = new FencerStep(context, state);
         Handle(step, input);
+        SilentPeer.Watch(step);
         CanceledJobs.Report(step);
         UnfinishedReboots.UpdateRecords(step);
         return (step.State, step.Effects);
@@ -50,10 +51,13 @@ internal static class FencerMachine
             case FencerInput.PowerAnswered answer:
                 FormationFencing.OnPowerAnswer(step, answer);
                 break;
-            case FencerInput.ThirdPartiesAnswered answer:
-                FormationFencing.OnThirdPartiesAnswer(step, answer.Reach);
+            case FencerInput.NetworkAnswered answered:
+                FormationFencing.OnNetworkAnswer(step, answered.Answer);
                 break;
-            case FencerInput.ThirdPartiesDue:
+            case FencerInput.LinkProbed probed:
+                SilentPeer.OnRound(step, probed.Round);
+                break;
+            case FencerInput.InquiryDue:
                 FormationFencing.BeginNeeded(step);
                 break;
             case FencerInput.PowerQuestionDue due:

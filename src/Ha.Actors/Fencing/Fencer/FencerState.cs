@@ -17,11 +17,20 @@ internal sealed record FencerState
     /// <summary>The nodes that must be fenced before an epoch can form, and whose fencing has not started.</summary>
     public ValueList<string> Needed { get; init; } = [];
 
-    /// <summary>True while the fencing of <see cref="Needed"/> waits for the third parties to answer.</summary>
-    public bool IsAskingThirdParties { get; init; }
+    /// <summary>When the nodes in <see cref="Needed"/> were lost. The fence race counts from then.</summary>
+    public TimeSpan NeededAt { get; init; }
 
-    /// <summary>When a node without fencing first and last missed its third parties, since it lost its peer.</summary>
-    public (TimeSpan First, TimeSpan Last)? CutOff { get; init; }
+    /// <summary>True while the fencing of <see cref="Needed"/> waits for the node's standing.</summary>
+    public bool IsAskingNetwork { get; init; }
+
+    /// <summary>True while <see cref="SilentPeer"/> waits for a round.</summary>
+    public bool IsProbing { get; init; }
+
+    /// <summary>The rounds since the peer fell silent, oldest first.</summary>
+    public ValueList<TimedRound> Rounds { get; init; } = [];
+
+    /// <summary>Null unless <see cref="UnfencedPeer"/> is waiting.</summary>
+    public PairWait? Wait { get; init; }
 
     /// <summary>The results that are not in the log yet, by request ID. Invariant: a request listed here is not
     /// executed again.</summary>

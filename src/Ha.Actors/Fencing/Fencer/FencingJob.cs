@@ -1,5 +1,6 @@
 using Ha.Actors.Replication;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Fencing.Fencer;
 
@@ -27,8 +28,11 @@ internal sealed record FencingJob(string Id, FencingRecord Record, bool IsForEpo
     /// <summary>True if another node of this half fences the target first.</summary>
     public bool IsBackup { get; init; }
 
-    /// <summary>True if none of this node's third parties has answered.</summary>
-    public bool IsCutOff { get; init; }
+    /// <summary>The fault that this node has found in its own network.</summary>
+    public NetworkFault Fault { get; init; }
+
+    /// <summary>What this node had seen of the target when the job started.</summary>
+    public Presence Presence { get; init; }
 
     /// <summary>The cluster time at which the first attempt to form an epoch by fencing was scheduled.</summary>
     public long RaceBegan { get; init; }

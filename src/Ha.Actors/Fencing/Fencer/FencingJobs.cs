@@ -1,6 +1,7 @@
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 using Ha.Resources.Fencing;
 
@@ -56,7 +57,7 @@ internal static class FencingJobs
         }
         else if (!FencingDevices.IsWatchdog(current.Device))
         {
-            RunAgent(step, job, current.Device, current.Action);
+            RunAgent(step, job, current.Device, current.Action, current.IsForReboot);
         }
         else if (WatchdogOf(step, job) is WatchdogNext.Wait wait)
         {
@@ -86,12 +87,12 @@ internal static class FencingJobs
     private static WatchdogNext WatchdogOf(FencerStep step, FencingJob job) =>
         WatchdogWait.Next(step.View, job.Target, step.State.Absences, step.Now);
 
-    private static void RunAgent(FencerStep step, FencingJob job, Primitive device, string action)
+    private static void RunAgent(FencerStep step, FencingJob job, Primitive device, string action, bool isForReboot)
     {
         var configuration = step.Cib.Configuration;
         var parameters = StorageFencing.ParametersFor(configuration, device, job.Target);
         var until = job.Progress.Tries > 0 ? job.Until
-            : step.Now + FencingDevices.TimeoutOf(action, parameters, configuration);
+            : step.Now + FencingDevices.TimeoutOf(isForReboot ? "reboot" : action, parameters, configuration);
         job = job with { Until = until, AgentBeganAt = step.Now };
         step[job.Target] = step[job.Target] with { Job = job, Agent = new RunningAgent.OfJob() };
         step.Effects.Add(new FencerEffect.RunAgent(new FenceRequest
@@ -102,6 +103,7 @@ internal static class FencingJobs
             Target = job.Target,
             Parameters = parameters,
             Timeout = until - step.Now,
+            IsForReboot = isForReboot,
         }));
     }
 
@@ -171,12 +173,15 @@ internal static class FencingJobs
     {
         { WaitedForBoot: true } => "because that node was already fenced a moment ago and may still be booting",
         { IsBackup: true } => "because another node fences it first. This node takes over if that fails",
-        { IsCutOff: true } => "because its pings get no answer, or only some, from "
+        { Fault: NetworkFault.NoAddress } => "because this node has lost its network link or its own address, so the fault is probably here",
+        { Fault: NetworkFault.NoRoute } => "because this node has lost its default route, so the fault is probably here",
+        { Fault: NetworkFault.GatewaySilent } => "because this node's gateway does not answer, so the fault is probably here",
+        { Fault: not NetworkFault.None } => "because its pings get no answer, or only some, from "
             + $"{string.Join(" or ", ThirdPartyRules.ForRace(step.Cib, step.Self))}, so the fault is probably on this node",
         { IsInRace: false } => "because of priority-fencing-delay",
-        _ when FenceRaceRules.Loses(step.Cib, step.Self, job.Target) =>
-            "so that the two nodes do not fence each other at the same time. "
-            + "The node that runs more resources (in a tie, the one whose name sorts first) may fence first, and that is the other node",
-        _ => "to avoid a fence race, because this node's network links are down, so the fault is probably on this node",
+        { Presence: Presence.Unsure } => "so that the two nodes do not fence each other at the same time. The link between them works only in part",
+        { Presence: Presence.Silent } => "so that the two nodes do not fence each other at the same time. If the standby is alive and reaches its gateway, it fences first",
+        _ => "so that the two nodes do not fence each other at the same time. "
+            + "The node that serves (in a tie, the one whose name sorts first) may fence first, and that is the other node",
     };
 }

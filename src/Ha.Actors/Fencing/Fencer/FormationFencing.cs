@@ -13,7 +13,7 @@ internal static class FormationFencing
 {
     public static void OnNeeded(FencerStep step, FencerInput.FencingNeeded needed)
     {
-        step.State = step.State with { View = needed.View, Needed = needed.Nodes };
+        step.State = step.State with { View = needed.View, Needed = needed.Nodes, NeededAt = step.Now };
 
         // Another node of this half has fenced these targets meanwhile.
         Cancel(step, job => job.IsBackup && !needed.Nodes.Contains(job.Target) && step[job.Target].Agent is null);
@@ -30,35 +30,40 @@ internal static class FormationFencing
             return;
         }
 
-        if (UnfencedPair.IsOn(configuration))
-        {
-            UnfencedPeer.Ask(step);
-            return;
-        }
-
         // A host that is off cannot race.
-        var mayRace = IdleTargets(step).Exists(target => step.View.SilenceOf(target).ReportedOffBy.Length == 0);
-        if (!mayRace || ThirdPartyRules.ForRace(step.Cib, step.Self) is not [_, ..] addresses)
+        var targets = IdleTargets(step);
+        var mayRace = UnfencedPair.IsOn(configuration) ? !step.State.Needed.IsEmpty
+            : targets.Exists(target => step.View.SilenceOf(target).ReportedOffBy.Length == 0);
+        if (!mayRace)
         {
-            IdleTargets(step).ForEach(target => Begin(step, target, Reach.Unknown));
+            targets.ForEach(target => Begin(step, target, NetworkFault.None));
         }
-        else if (!step.State.IsAskingThirdParties)
+        else if (ThirdPartyReport.Of(step.Cib.Status.Find(step.Self)) is null)
         {
-            step.State = step.State with { IsAskingThirdParties = true };
-            step.Effects.Add(new FencerEffect.AskThirdParties(step.Cib, addresses));
+            OnNetworkAnswer(step, NetworkAnswer.Sound);
+        }
+        else if (!step.State.IsAskingNetwork && !SilentPeer.IsAwaited(step))
+        {
+            step.State = step.State with { IsAskingNetwork = true };
+            step.Effects.Add(new FencerEffect.AskNetwork(step.Cib, WatchTime(step)));
         }
     }
 
-    public static void OnThirdPartiesAnswer(FencerStep step, Reach reach)
+    public static void OnNetworkAnswer(FencerStep step, NetworkAnswer answer)
     {
-        step.State = step.State with { IsAskingThirdParties = false };
+        step.State = step.State with { IsAskingNetwork = false };
+
+        // The cluster may have a cable of its own, so its carrier counts only if the clients' network is unknown.
+        var isUnplugged = ThirdPartyReport.Of(step.Cib.Status.Find(step.Self)) is not { Subnets: [_, ..] }
+            && !step.Context.HasCarrier();
+        answer = isUnplugged ? answer with { Fault = NetworkFault.NoAddress } : answer;
         if (UnfencedPair.IsOn(step.Cib.Configuration))
         {
-            UnfencedPeer.OnAnswer(step, reach);
+            UnfencedPeer.OnAnswer(step, answer);
             return;
         }
 
-        IdleTargets(step).ForEach(target => Begin(step, target, reach));
+        IdleTargets(step).ForEach(target => Begin(step, target, answer.Fault));
     }
 
     public static void CancelNeedless(FencerStep step)
@@ -66,7 +71,7 @@ internal static class FormationFencing
         var hasLostQuorum = step.View.Epoch is EpochState.Inactive { IsQuorate: false };
         if (step.View.IsActive || hasLostQuorum)
         {
-            step.State = step.State with { Needed = [], CutOff = null };
+            step.State = step.State with { Needed = [], Wait = null };
             Cancel(step, _ => true);
             return;
         }
@@ -117,10 +122,13 @@ internal static class FormationFencing
         step.Send(new ReplicaMessage.FenceBasisConfirmed(target) { LogEpoch = logEpoch });
     }
 
+    private static TimeSpan WatchTime(FencerStep step) =>
+        UnfencedPair.IsOn(step.Cib.Configuration) ? FenceRaceRules.ShortestDelay : FenceRaceRules.WatchTime(step.View);
+
     private static List<string> IdleTargets(FencerStep step) =>
         [.. step.State.Needed.Where(target => step[target].IsIdle)];
 
-    private static void Begin(FencerStep step, string target, Reach reach)
+    private static void Begin(FencerStep step, string target, NetworkFault fault)
     {
         var (view, action) = (step.View, ActionOf(step.Cib.Configuration));
         if (CanceledJobs.IsLostByLateHit(step, target, action))
@@ -142,17 +150,20 @@ internal static class FormationFencing
         var priorityDelay = FencingFacts.PriorityDelay(step.Cib, view.LinkMembers, target, step.ClusterTime);
         var backupDelay = FenceRaceRules.BackupDelay(view, target);
         var offBy = view.SilenceOf(target).ReportedOffBy;
-        var hasCarrier = reach != Reach.Unknown || step.Context.HasCarrier();
-        var delay = priorityDelay
-            ?? (offBy.Length > 0 ? TimeSpan.Zero : FenceRaceRules.Delay(view, target, hasCarrier));
-        var isCutOff = reach is Reach.No or Reach.Partly && offBy.Length == 0;
-        delay += isCutOff ? FenceRaceRules.CutOffDelay(view, target) : TimeSpan.Zero;
-        var job = new FencingJob(NewJobId(step), request, IsForEpoch: true, Plan(step, request, offBy))
+        var (presence, waited) = (SilentPeer.PresenceOf(step, target), step.Now - step.State.NeededAt);
+        var delay = offBy.Length > 0 ? priorityDelay ?? TimeSpan.Zero
+            : FenceRaceRules.Delay(view, target, fault, presence, priorityDelay);
+        delay -= waited < delay / 2 ? waited : delay / 2;
+
+        // If both nodes were switched off, neither could finish the reboot. So only one with evidence splits it.
+        var splits = presence == Presence.Silent && fault == NetworkFault.None;
+        var job = new FencingJob(NewJobId(step), request, IsForEpoch: true, Plan(step, request, offBy, splits))
         {
             WasAbsent = !view.LinkMembers.Contains(target),
             IsInRace = priorityDelay is null && backupDelay == TimeSpan.Zero,
             IsBackup = backupDelay > TimeSpan.Zero,
-            IsCutOff = isCutOff,
+            Fault = offBy.Length > 0 ? NetworkFault.None : fault,
+            Presence = presence,
             RaceBegan = step.ClusterTime,
         };
         FencingJobs.Start(step, job, delay + backupDelay);
@@ -191,8 +202,8 @@ internal static class FormationFencing
     private static string ActionOf(Configuration configuration) =>
         OptionKeys.FencingAction.Of(configuration) is "off" or "poweroff" ? "off" : "reboot";
 
-    private static FencingProgress Plan(FencerStep step, FencingRecord request, string offBy) =>
+    private static FencingProgress Plan(FencerStep step, FencingRecord request, string offBy, bool splits = false) =>
         FencingMachine.PlanForEpoch(
             step.Cib.Configuration, request.Target, request.Action,
-            FencingFacts.ForbiddenDevices(step.Cib, step.Self, step.ClusterTime), offBy);
+            FencingFacts.ForbiddenDevices(step.Cib, step.Self, step.ClusterTime), offBy, splits);
 }

@@ -1,71 +1,84 @@
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Records;
 
 namespace Ha.Actors.Fencing.Fencer;
 
 /// <summary>The fencer's steps in place of fencing, when a node of a pair without fencing has lost its peer. See
 /// <see cref="UnfencedPairRules"/>.</summary>
+/// <remarks>The node continues alone, or asks again after a pause. While it waits, it keeps its resources only if the
+/// peer cannot serve in its place, as far as it can tell.</remarks>
 internal static class UnfencedPeer
 {
-    // Short, so that a lost ping or two do not make a sound node stop its resources.
+    // Short, so that a lost ping or two do not delay a sound node.
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     // A peer that is sound has taken over by then, and one that is dead never will.
-    private static readonly TimeSpan s_lossPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
 
-    // Just below the time after which a node without an epoch stops its resources.
-    private static readonly TimeSpan s_keptRunning = TimeSpan.FromSeconds(4);
+    // Covers a spanning tree that converges, as a node with fencing does.
+    private static readonly TimeSpan s_holdLimit = TimeSpan.FromSeconds(45);
 
-    public static void Ask(FencerStep step)
-    {
-        if (step.State.Needed.IsEmpty || step.State.IsAskingThirdParties)
-        {
-            return;
-        }
+    // Covers the pause and the next inquiry.
+    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(10);
 
-        if (ThirdPartyRules.ForRace(step.Cib, step.Self) is not [_, ..] addresses)
-        {
-            OnAnswer(step, Reach.Unknown);
-            return;
-        }
-
-        step.State = step.State with { IsAskingThirdParties = true };
-        step.Effects.Add(new FencerEffect.AskThirdParties(step.Cib, addresses));
-    }
-
-    public static void OnAnswer(FencerStep step, Reach reach)
+    public static void OnAnswer(FencerStep step, NetworkAnswer answer)
     {
         if (step.State.Needed is not [var peer])
         {
             return;
         }
 
-        var (now, first) = (step.Context.Now, step.State.CutOff?.First ?? step.Context.Now);
-        var isCutOff = reach == Reach.No || (reach == Reach.Unknown && !step.Context.HasCarrier())
-            || (reach == Reach.Partly && now - first < s_lossPatience);
-        if (isCutOff || MayMeetPeer(step))
+        var (now, last) = (step.Now, step.State.Wait);
+        var own = ThirdPartyRules.AddressesOn(step.Cib, step.Self);
+        var isServing = last is not { HasReleased: true } && !own.IsEmpty;
+        var since = last?.Since ?? now;
+        var isCutOff = IsCutOff(answer, isServing, isPatient: now - since < s_patience);
+        var wait = new PairWait(since, isCutOff ? now : last?.CutOffAt, last is { HasReleased: true });
+
+        // A network that has just returned reaches a third party sooner than the daemons connect.
+        if (!isCutOff && answer.HeldByPeer.IsEmpty && !(now - wait.CutOffAt < step.View.DetectionTime))
         {
-            step.State = isCutOff ? step.State with { CutOff = (first, now) } : step.State;
-            step.After(s_pause, new FencerInput.ThirdPartiesDue());
+            step.State = step.State with { Needed = [], Wait = null };
+            step.Send(new ReplicaMessage.FenceBasisConfirmed(peer) { LogEpoch = step.View.LogEpoch, IsAssumed = true });
             return;
         }
 
-        step.State = step.State with { Needed = [], CutOff = null };
-        step.Send(new ReplicaMessage.FenceBasisConfirmed(peer) { LogEpoch = step.View.LogEpoch, IsAssumed = true });
-    }
-
-    // A network that has just returned reaches a third party sooner than the daemons connect. Only a node that still
-    // runs its resources continues at once, because it would otherwise stop them.
-    private static bool MayMeetPeer(FencerStep step)
-    {
-        if (step.State.CutOff is not var (first, last))
+        var mayKeep = !wait.HasReleased && !answer.HeldByPeer.Intersect(own).Any()
+            && (!isCutOff || (MayBeNobodysFault(answer) && now - since < s_holdLimit));
+        if (!answer.HeldByPeer.IsEmpty && last is not { SawPeer: true })
         {
-            return false;
+            step.Warn($"{peer} is unreachable, but still answers for {answer.HeldByPeer[0]}. This node takes nothing over until that ends.");
         }
 
-        var now = step.Context.Now;
-        var isServing = now - first < s_keptRunning && !FenceRaceRules.Loses(step.Cib, step.Self, step.State.Needed[0]);
-        return !isServing && now - last < step.View.DetectionTime;
+        var sawPeer = !answer.HeldByPeer.IsEmpty;
+        step.State = step.State with { Wait = wait with { HasReleased = !mayKeep, SawPeer = sawPeer } };
+        step.Effects.Add(new FencerEffect.KeepRunning(mayKeep ? s_lease : TimeSpan.Zero));
+        step.After(s_pause, new FencerInput.InquiryDue());
     }
+
+    // A neighbor is reason enough to go on serving, but not to take over at once. A node with a fault of its own makes
+    // way only for a peer that is there.
+    private static bool IsCutOff(NetworkAnswer answer, bool isServing, bool isPatient) => answer.Fault switch
+    {
+        NetworkFault.None => false,
+        NetworkFault.GatewaySilent => !isServing && isPatient,
+        NetworkFault.Isolated => true,
+        _ => !answer.ReachesAny || (isPatient && !(isServing && answer.IsPeerAbsent)),
+    };
+
+    // With a silent switch, nobody reaches either node, and running does no harm.
+    private static bool MayBeNobodysFault(NetworkAnswer answer) =>
+        answer is { Fault: NetworkFault.Isolated or NetworkFault.GatewaySilent, RefusesClients: false };
+}
+
+/// <summary>The wait of a node without fencing since it has lost its peer.</summary>
+/// <param name="Since">The time of its first inquiry.</param>
+/// <param name="CutOffAt">The last time at which its network had a fault; null if it had none.</param>
+/// <param name="HasReleased">True once it has given up its resources.</param>
+internal sealed record PairWait(TimeSpan Since, TimeSpan? CutOffAt, bool HasReleased)
+{
+    /// <summary>True if the peer answered for a virtual IP in the last inquiry.</summary>
+    public bool SawPeer { get; init; }
 }

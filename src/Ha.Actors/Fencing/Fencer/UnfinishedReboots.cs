@@ -105,6 +105,12 @@ internal static class UnfinishedReboots
     public static void OnAgentEnded(FencerStep step, SwitchOn wanted, FenceResult result)
     {
         var (target, device) = (wanted.Record.Target, wanted.Devices[0].Id);
+        if (result.IsUnsupported)
+        {
+            // This agent was called with "reboot".
+            return;
+        }
+
         if (!result.Succeeded && wanted.Failures + 1 < MaxAttempts)
         {
             Schedule(step, FencerMachine.RetryInterval, wanted with { Failures = wanted.Failures + 1 });

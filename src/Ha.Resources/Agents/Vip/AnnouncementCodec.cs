@@ -186,18 +186,18 @@ internal static class AnnouncementCodec
         return "";
     }
 
-    // Computes the ICMPv6 checksum over the pseudo-header (addresses, length, next header) and the message.
-    private static ushort Checksum(ReadOnlySpan<byte> addresses, ReadOnlySpan<byte> message)
-    {
-        uint sum = (uint)message.Length + Icmpv6;
-        for (var at = 0; at < addresses.Length; at += 2)
-        {
-            sum += BinaryPrimitives.ReadUInt16BigEndian(addresses[at..]);
-        }
+    /// <summary>Computes the ICMPv6 checksum over the pseudo-header (addresses, length, next header) and the
+    /// message.</summary>
+    public static ushort Checksum(ReadOnlySpan<byte> addresses, ReadOnlySpan<byte> message) =>
+        Checksum([.. addresses, .. message], start: (uint)message.Length + Icmpv6);
 
-        for (var at = 0; at < message.Length; at += 2)
+    /// <summary>Computes the Internet checksum (RFC 1071) of an even number of bytes.</summary>
+    public static ushort Checksum(ReadOnlySpan<byte> bytes, uint start = 0)
+    {
+        var sum = start;
+        for (var at = 0; at < bytes.Length; at += 2)
         {
-            sum += BinaryPrimitives.ReadUInt16BigEndian(message[at..]);
+            sum += BinaryPrimitives.ReadUInt16BigEndian(bytes[at..]);
         }
 
         while (sum >> 16 != 0)
