@@ -44,10 +44,7 @@ def address_of(host: str) -> str:
 
 
 def equip(site: Site) -> str:
-    """Starts the BMCs of a cluster, stores their password in it, and returns their options of 'ha init'.
-
-    Such a site has a gateway too, without which a pair cannot tell a hung host from a partition."""
-    site.add_gateway()
+    """Starts the BMCs of a cluster, stores their password in it, and returns their options of 'ha init'."""
     for host in site.hosts:
         _start(host, STORE / site.prefix, site.client, site.switch.agent, site.cleanup)
     site.shell("d1", "ha secret set fence", f"{PASSWORD}\n")

@@ -39,7 +39,7 @@ class Site(DebianHosts):
             self.shell(host, PREPARE)
 
     def add_gateway(self) -> None:
-        """Makes the client the hosts' gateway. It forwards nothing."""
+        """Makes the client the hosts' gateway. A pair needs one to tell a hung host from its own isolation."""
         for host in self.hosts:
             self.shell(host, GATEWAY)
 

@@ -13,7 +13,7 @@ internal static class ThirdParties
     private const int ObservationsBetweenTests = 30;
     private const int ObservationsWithoutClients = 2;
 
-    // The first test of a link may fall into the peer's boot.
+    // The first attempts may fall into the peer's boot.
     private const int QuickLinkTests = 3;
 
     // Below the delay of a warning, so that the nodes agree before an alert is due.
@@ -33,7 +33,8 @@ internal static class ThirdParties
         return new ReportSource.Observed(AttributeKeys.ThirdParties.Name, view => Observe(network, view, search))
         {
             Interval = s_interval,
-            PauseAfter = _ => search.IsOn ? s_searchInterval : search.HasLoss ? s_lossInterval : null,
+            PauseAfter = _ => search.IsOn || search.AwaitsPeer ? s_searchInterval
+                : search.HasLoss ? s_lossInterval : null,
             IsNeeded = view => view.IsActive && ThirdPartyRules.AppliesTo(view.Cib.Configuration, view.Self),
         };
     }
@@ -99,7 +100,16 @@ internal static class ThirdParties
     private static async Task<PeerLink?> Link(
         IHostNetwork network, ReplicaView view, ClientNetwork found, Search search)
     {
-        var link = search.NoticesSilence ? SubnetRules.LinkOf(view.Cib, view.Self, found) : null;
+        // The link stays while the peer reboots, so that it is ready as soon as the peer has tested it too.
+        var hasPeer = ThirdPartyReport.OfRunning(view.Cib).Any(one => one.Node != view.Self);
+        var mayLink = search.NoticesSilence && Witnesses.OtherNodes(view.Cib.Configuration).Count == 2;
+        search.AwaitsPeer = mayLink && !hasPeer && found.Gateways.Any() && search.WaitsForPeer++ < QuickLinkTests;
+        if (mayLink && !hasPeer)
+        {
+            return search.IsLinkProven ? search.Link : null;
+        }
+
+        var link = mayLink ? SubnetRules.LinkOf(view.Cib, view.Self, found) : null;
         search.LinkTests = link == search.Link ? search.LinkTests : 0;
         (search.IsLinkProven, search.Link) = (search.IsLinkProven && link == search.Link, link);
         if (link is not null && !search.IsLinkProven && search.LinkTests++ % ObservationsBetweenTests < QuickLinkTests)
@@ -136,5 +146,9 @@ internal static class ThirdParties
         public bool IsLinkProven { get; set; }
 
         public int LinkTests { get; set; }
+
+        public bool AwaitsPeer { get; set; }
+
+        public int WaitsForPeer { get; set; }
     }
 }

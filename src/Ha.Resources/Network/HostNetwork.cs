@@ -96,7 +96,7 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
                 return await new LinkProbes(own, peer, router, mac).Run(device, acknowledges);
             }
         }
-        catch (SocketException)
+        catch (Exception e) when (e is SocketException or NetworkInformationException)
         {
             // The interface has gone down, or the daemon may not capture packets.
         }

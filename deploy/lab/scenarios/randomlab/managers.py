@@ -130,6 +130,10 @@ class IpmiHa(Ha):
     # The agent sleeps for power_wait, 2 s, after the off and after the on, and starts ipmitool five times.
     device_s = 5
 
+    def install(self, site: Site) -> None:
+        site.add_gateway()
+        super().install(site)
+
     def fencing(self, site: Site) -> str:
         return bmc.equip(site)
 

@@ -18,6 +18,8 @@ class Cluster(Site):
 
     def set_up(self) -> None:
         """Follows the tutorial, and changes no setting."""
+        if self.has_bmcs:
+            self.add_gateway()
         self.debian("install")
         self.form()
         fencing = bmc.equip(self) if self.has_bmcs else "--fence fence_lab"
