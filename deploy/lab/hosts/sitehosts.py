@@ -15,7 +15,8 @@ rm -f /etc/corosync/corosync.conf
 hostname > /var/www/html/index.html
 """
 GATEWAY = f"""set -e
-echo Gateway={CLIENT} >> /etc/systemd/network/eth0.network
+mkdir /etc/systemd/network/eth0.network.d
+printf '[Network]\\nGateway={CLIENT}\\n' > /etc/systemd/network/eth0.network.d/gateway.conf
 ip route add default via {CLIENT}
 """
 
