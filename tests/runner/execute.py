@@ -42,6 +42,8 @@ def run_tests(stage: Stage, job: Job, repeat_commands: list[str], skips: Skips) 
         raise StageError(f"{tail(output)}\nNo test ran.")
     if "Test Run Aborted" in output or (status != 0 and not failed):
         raise StageError(f"{tail(output)}\ndotnet test did not finish normally (status {status}).")
+    if not results and "No test matches" not in output:
+        raise StageError(f"{tail(output)}\nThe test host ended without a result.")
     if not results and job.test:
         stage.remarks.append("   This test has been renamed, moved or removed. Delete its row in tests/times.txt.")
 
