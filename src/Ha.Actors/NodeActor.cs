@@ -49,6 +49,9 @@ public sealed record NodePorts(
     /// <summary>True if an earlier daemon may have left resources running since the host booted.</summary>
     public bool InheritsResources { get; init; }
 
+    /// <summary>What this daemon and the next one know about the node's last epoch.</summary>
+    public EpochMark Mark { get; init; } = new(null, static _ => { });
+
     /// <summary>The definitions that this host's resources run with, including those of an earlier daemon.</summary>
     public StartedDefinitions Started { get; init; } = new();
 
@@ -161,6 +164,11 @@ public sealed class NodeActor : UntypedActor
             case ReplicaMessage:
                 _replica.Forward(message);
                 break;
+            case ExecutorMessage.Leave { KeepsResources: false }:
+                // An administrator may confirm a stopped node as off.
+                _ports.Mark.Close();
+                _executor.Forward(message);
+                break;
             case ExecutorMessage:
                 _executor.Forward(message);
                 break;
@@ -187,9 +195,10 @@ public sealed class NodeActor : UntypedActor
         { Network: { } network, Probes: { } probes } =>
         [
             ThirdParties.Source(network, !ports.Link.IsCorosync), HolderSource.Of(network, probes),
-            HolderSource.OfClaims(network),
+            HolderSource.OfClaims(network), PeerAddresses.Source(network),
         ],
-        { Network: { } network } => [ThirdParties.Source(network, !ports.Link.IsCorosync)],
+        { Network: { } network } =>
+            [ThirdParties.Source(network, !ports.Link.IsCorosync), PeerAddresses.Source(network)],
         _ => [],
     };
 

@@ -46,6 +46,7 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     private long _stamp;
     private WriteBudget _budget;
     private bool _holdsMessages;
+    private bool _hasSeenAll;
     private bool _hasKeyWarning;
     private long _wantedLostAfterTicks;
 
@@ -75,6 +76,13 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
     public TimeSpan SuspectAfter => _list.Timeouts.SuspectAfter(_list.Nodes.Count);
 
     private TimeSpan Now => TimeProvider.System.GetElapsedTime(_startedAt);
+
+    /// <inheritdoc/>
+    public void AssumeAllSeen() => _hasSeenAll = true;
+
+    /// <summary>Returns whether a peer's port accepts a new connection on any network.</summary>
+    public Task<bool> Accepts(string node) => _list.Nodes.FirstOrDefault(one => one.Name == node) is { } peer
+        && Volatile.Read(ref _mesh) is { } mesh ? mesh.Accepts(peer.Id) : Task.FromResult(true);
 
     /// <inheritdoc/>
     public void Start(Action<LinkEvent> onEvent)
@@ -243,7 +251,8 @@ public sealed partial class EmbeddedLink(string self, IEngineFiles files) : IClu
 
     private string ProcessInputs(LinkMember member, ClusterKey key)
     {
-        var state = ViewMachine.Start(member, _list.LinkNodes, Now);
+        var state = ViewMachine.Start(member, _list.LinkNodes, Now) with { HasSeenAll = _hasSeenAll };
+        _hasSeenAll = false;
         _onEvent(new LinkEvent.Connected(member, self, _list.LinkNodes, ViewMachine.IsTwoNode(_list.LinkNodes)));
         _isConnected = true;
         SendNodeList(_list.Nodes);

@@ -255,6 +255,7 @@ public sealed partial class SimulatedCluster : IDisposable
             MayBatchProbes = _ => Knobs.BatchesProbes,
             InheritsResources = host.Truth.Started.MayRunAny,
             Started = host.Truth.Definitions,
+            Mark = new EpochMark(host.Truth.MarkedEpoch, epoch => host.Truth.MarkedEpoch = epoch),
             Host = new LocalHost(
                 HostIdentity.Of($"{name} {host.Truth.Boots}", host.Hardware.Uuid, host.Hardware.Cards),
                 () => Scheduler.Now - host.BootedAt),

@@ -50,6 +50,18 @@ public sealed class ClusterTestTests
         Assert.Equal(("definition fencing", "fencing"), (ChangesOf(scene, "web"), ChangesOf(scene, "mail")));
     }
 
+    [Fact]
+    public void A_pair_without_fencing_has_its_failover_proved()
+    {
+        using var scene = Started(2, "cluster.properties { fencing-enabled = false, failover-without-fencing = true }");
+        scene.Cluster.AllowSplitBrain();
+        scene.Commit(new Acknowledgment(Status(scene).Conditions!.Single().Key).Store());
+        var run = RunToEnd(scene, new TestOptions(CutLink: true));
+        Assert.Equal((TestRun.Passed, ""), (run.Verdict, Find(scene)!.Error));
+        Assert.Contains(run.Steps, step => step is { Kind: TestStep.Isolate, State: TestStep.Passed });
+        Assert.Equal(("proved", "proved"), (ResultOf(scene, "web"), ResultOf(scene, "mail")));
+    }
+
     [Theory]
     [InlineData(3, "", true, "")]
     [InlineData(3, "fencing.power.agent = fence_lab", true, "")]

@@ -46,6 +46,15 @@ public sealed class NetworkSeedTests
         Check(run, run.Fenced.Count == 0 && !run.WasStopped && run.Doubled == TimeSpan.Zero);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_host_in_a_cut_off_rack_loses_although_its_gateway_answers(bool isActive)
+    {
+        using var run = new NetworkRun(6, new(HasRouterInRack: true, HasNeighbors: true), hasFencing: true);
+        var host = isActive ? run.Active : run.Standby;
+        run.Run(LanFault.RackUplink, host);
+        Check(run, run.Fenced.SetEquals([host.Name]) && run.WasStopped == isActive);
+    }
+
     [Fact]
     public void A_new_limit_on_pings_stops_nothing()
     {
@@ -67,7 +76,7 @@ public sealed class NetworkSeedTests
     internal static int Print(int first, int count, int lines) =>
         SeedProblems.Print(Problems(first, count, lines), count);
 
-    private static void Check(NetworkRun run, bool isRight) => Assert.True(
+    internal static void Check(NetworkRun run, bool isRight) => Assert.True(
         isRight && run.Cluster.World.Violation.Length == 0,
         $"{run.Cluster.World.Violation} outage {run.Outage}\n{run.Cluster.Timeline.Render(["n1", "n2"], 60)}");
 

@@ -56,7 +56,7 @@ public sealed class UnfencedPairTests
         scene.Cluster["n1"].ReachesGateway = false;
         scene.Cluster.Network.Split([0, 1]);
         scene.Until(() => scene.Where("vip") == "n1 n2", seconds: 20);
-        scene.Until(() => scene.Where("vip") == "n2", seconds: 50);
+        scene.Until(() => scene.Where("vip") == "n2", seconds: 45 + 8 + 5);
         scene.Stays(() => scene.Where("vip") == "n2");
         scene.Cluster.PowerOff("n2");
         scene.Cluster["n1"].ReachesGateway = true;
@@ -98,7 +98,7 @@ public sealed class UnfencedPairTests
         scene.Stays(() => true, seconds: 20);
         Assert.Equal("n1", scene.Where("vip"));
         Assert.StartsWith(
-            "vip ran on both nodes for about 5 minutes",
+            "vip ran on both nodes during a split of about 5 minutes",
             Status(scene, "n2").Conditions!.Single(one => one.Code == "ran-twice").Text, StringComparison.Ordinal);
         scene.Stays(() => scene.Where("vip") == "n1", seconds: 600);
         Assert.Equal(["fencing-disabled"], Status(scene, "n2").Conditions!.Select(one => one.Code));

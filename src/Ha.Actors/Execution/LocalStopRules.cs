@@ -41,7 +41,7 @@ public static class LocalStopRules
     /// <summary>How long a node without quorum keeps its resources running if <see cref="IsProtectedByFencing"/>. It
     /// covers a spanning tree that converges, or the reboot of a small switch. The engine's detection time is added,
     /// because the nodes can take as long to reconnect.</summary>
-    private static readonly TimeSpan s_quorumLossLimit = TimeSpan.FromSeconds(45);
+    internal static readonly TimeSpan QuorumLossLimit = TimeSpan.FromSeconds(45);
 
     /// <summary>How long a newly started daemon leaves running resources alone without quorum, because corosync may
     /// still be starting too.</summary>
@@ -202,7 +202,7 @@ public static class LocalStopRules
 
     // With no-quorum-policy = fence, the administrator has asked for the fastest reaction.
     private static bool MayWaitForQuorum(ReplicaView view, TimeSpan waited) =>
-        waited <= s_quorumLossLimit + view.DetectionTime
+        waited <= QuorumLossLimit + view.DetectionTime
         && view.Cib.Configuration.NoQuorumPolicy is not ("fence" or "suicide")
         && IsProtectedByFencing(view);
 

@@ -19,11 +19,14 @@ namespace Ha.Actors.Fencing;
 /// <para>A sound node whose peer is <see cref="Presence.Silent"/> swaps the first two turns, so that a standby does not
 /// wait for a dead host. The node that serves must swap too, because both may be sound, as in two racks with a router
 /// each. A node that is <see cref="Presence.Unsure"/> cannot know whether its peer swaps, and uses neither turn.</para>
+/// <para>A restarted daemon does not know when its peer began to count, and so goes after all other turns.</para>
 /// </remarks>
 public static class FenceRaceRules
 {
     /// <summary>The start of the ID of an administrator's request to fence a node that is online.</summary>
     public const string TestPrefix = "person-";
+
+    private const int RankAfterRestart = 3;
 
     /// <summary>The delay for a device that acts at once.</summary>
     public static readonly TimeSpan ShortestDelay = TimeSpan.FromSeconds(2);
@@ -42,7 +45,8 @@ public static class FenceRaceRules
         TimeSpan? priorityDelay = null)
     {
         var isConnected = IsConnected(view, target);
-        var rank = Math.Min(Standings.RankOf(fault), isConnected || !Standings.IsShared(view.Cib) ? 1 : 2);
+        var rank = view.InheritsEpoch ? RankAfterRestart
+            : Math.Min(Standings.RankOf(fault), isConnected || !Standings.IsShared(view.Cib) ? 1 : 2);
         if (priorityDelay is not null || FencingDevices.DelaysBreakTie(view.Cib.Configuration, view.Self, target))
         {
             return (priorityDelay ?? TimeSpan.Zero) + (2 * rank * Turn(view, target));
@@ -50,14 +54,14 @@ public static class FenceRaceRules
 
         rank = presence == Presence.Unsure ? Math.Max(rank, 1) : rank;
         var isSecond = Standings.Yields(view.Cib, view.Self, target) != (rank == 0 && presence == Presence.Silent);
-        var first = isConnected ? ShortestDelay : TimeToFence(view, view.Self);
+        var first = isConnected ? ShortestDelay : TimeToSwitchOff(view, view.Self);
         return (isSecond ? first : TimeSpan.Zero) + (2 * rank * Turn(view, target));
     }
 
     /// <summary>Returns how long a node whose pings are lost looks for served clients, without missing its
     /// turn.</summary>
     public static TimeSpan WatchTime(ReplicaView view) =>
-        TimeToFence(view, view.Self) / 3 is var third && third < ShortestDelay ? third : ShortestDelay;
+        TimeToSwitchOff(view, view.Self) / 3 is var third && third < ShortestDelay ? third : ShortestDelay;
 
     /// <summary>Returns how long this node waits after a failed attempt, or null if the target cannot be fencing this
     /// node.</summary>
@@ -95,7 +99,7 @@ public static class FenceRaceRules
     {
         var (shared, configuration) = (view with { UnloggedFencing = [] }, view.Cib.Configuration);
         return ((string[])[view.Self, target])
-            .Select(node => TimeToFence(shared, node) + LongestDeviceDelay(configuration, node))
+            .Select(node => TimeToSwitchOff(shared, node) + LongestDeviceDelay(configuration, node))
             .Append(OptionKeys.PriorityFencingDelay.Of(configuration)).Max();
     }
 
@@ -109,9 +113,18 @@ public static class FenceRaceRules
         FencingDevices.Attempts(configuration, node) is [[var device, ..], ..]
             ? FencingDevices.DelayOf(FencingDevices.ParametersOf(device), node, share: 1) : TimeSpan.Zero;
 
-    /// <summary>Returns the time within which a node's device switches it off. sbd resets a host long before its agent
-    /// exits.</summary>
-    public static TimeSpan TimeToFence(ReplicaView view, string node)
+    /// <summary>Returns the time within which a node's fencing ends.</summary>
+    public static TimeSpan TimeToFence(ReplicaView view, string node) => TimeToFence(view, node, []);
+
+    /// <summary>True if an administrator has requested the fencing of a running node.</summary>
+    public static bool IsTest(FencingRecord record) => record.Id.StartsWith(TestPrefix, StringComparison.Ordinal);
+
+    // A node that is off cannot fence, although its peer's agent is still running. Release 1.1 does not know that time.
+    private static TimeSpan TimeToSwitchOff(ReplicaView view, string node) =>
+        TimeToFence(view, node, Standings.IsShared(view.Cib) ? PowerOffTime.AllOf(view.Cib.Configuration) : []);
+
+    // sbd resets a host long before its agent exits.
+    private static TimeSpan TimeToFence(ReplicaView view, string node, ValueList<PowerOffTime> tested)
     {
         var configuration = view.Cib.Configuration;
         if (FencingDevices.Attempts(configuration, node) is not [[var device, ..], ..]
@@ -124,13 +137,22 @@ public static class FenceRaceRules
         var timeout = FencingDevices.TimeoutOf("reboot", FencingDevices.ParametersOf(device), configuration);
         var records = RecentFencing(view);
         var measured = 1.5 * TimeSpan.FromSeconds(
-            records.Select(record => record.CompletedAt - record.RequestedAt).Append(0).Max());
+            records.Select(record => record.CompletedAt - record.RequestedAt - SecondsAfterOff(record, records, tested))
+                .Append(0).Max());
         var delay = ShortestDelay + (measured < timeout ? measured : timeout);
 
         // A host that has failed may be off already, and its agent then returns much sooner than for a running host.
         var isTested = records.Exists(IsTest);
         return (view.DetectionTime / 2) + (isTested || delay > UnmeasuredDelay ? delay : UnmeasuredDelay);
     }
+
+    // Returns how long the same device's agent ran on in the test, after the target had fallen silent.
+    private static long SecondsAfterOff(
+        FencingRecord record, List<FencingRecord> records, ValueList<PowerOffTime> tested) => (
+        from time in tested
+        from test in records
+        where test.Id == time.RequestId && (test.Target, test.Device) == (record.Target, record.Device)
+        select Math.Max(0, test.CompletedAt - time.SilentAt)).FirstOrDefault();
 
     // Returns the successful fencing of each node, from its last test on.
     private static List<FencingRecord> RecentFencing(ReplicaView view)
@@ -144,6 +166,4 @@ public static class FenceRaceRules
         return records.FindAll(record => !records.Exists(later =>
             later.Target == record.Target && later.CompletedAt > record.CompletedAt && IsTest(later)));
     }
-
-    private static bool IsTest(FencingRecord record) => record.Id.StartsWith(TestPrefix, StringComparison.Ordinal);
 }

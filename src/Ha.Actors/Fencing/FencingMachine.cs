@@ -171,6 +171,11 @@ public static class FencingMachine
             .ToValueList();
     }
 
+    /// <summary>True if the current step takes the last power from the target.</summary>
+    public static bool CutsPower(FencingProgress progress) =>
+        progress.Steps[progress.At] is { Action: "off" or "reboot" } current && PowerSwitches.Includes(current.Device)
+        && progress.Steps.Skip(progress.At + 1).All(later => later.Attempt != current.Attempt || later.Action == "on");
+
     private static bool MaySplitReboot(Primitive device, string offBy) =>
         offBy.Split('+').Contains(device.Id) && !HasOwnReboot(device);
 

@@ -62,9 +62,10 @@ internal static class PeerLinkRules
             return Presence.TwoWay;
         }
 
-        // A busy router drops an ARP request now and then.
+        // A busy router drops an ARP request now and then. The gateway of a rack answers without the rack's uplink too.
         var isSilent = IsLong(rounds, detectionTime) && !rounds.Any(one => one.Round.IsHeard)
-            && rounds.Count(one => !one.Round.HasRouter) <= rounds.Count / 3;
+            && rounds.Count(one => !one.Round.HasRouter) <= rounds.Count / 3
+            && rounds.Any(one => !one.Round.HasLostNextHop);
         return isSilent ? Presence.Silent : Presence.Unsure;
     }
 

@@ -230,8 +230,10 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             Tries = monitor?.Tries ?? 1,
             NeedsPowerSwitch = true,
         };
+        var isDecisive = !round.IsVerification && round.At + 1 == round.Levels[0].Count;
+        var address = isDecisive ? PowerOffCheck.AddressOf(_view!.Cib, _self, round.Target) : null;
         Context.Run(
-            () => ports.FenceAgents.Run(request, ports.End),
+            () => PowerOffCheck.Run(ports, request, address, ports.End),
             result => new Answered(round.Target, result),
             fault => new Answered(round.Target, new FenceResult(false, fault.Message, "", TimeSpan.Zero)));
     }

@@ -270,6 +270,9 @@ public static class PowerStatusRules
         .. from one in UnreadableStatus.AllOf(configuration)
            where !PowerSwitches.IsAsked(configuration, one.Device, one.Target)
            select one.Remove(configuration),
+        .. from one in PowerOffTime.AllOf(configuration)
+           where configuration.Nodes.All(node => node.Name != one.Target)
+           select one.Remove(configuration),
     ];
 
     /// <summary>Returns the levels whose answer may end the wait for a silent node.</summary>

@@ -21,6 +21,12 @@ public interface IClusterLink
     /// <summary>True if the quorum that the link reports is corosync's, which may come from a quorum device.</summary>
     bool IsCorosync => false;
 
+    /// <summary>Lets one of two nodes have quorum before it has met its peer. Call this before
+    /// <see cref="Start"/>. corosync outlives the daemon, and needs no such call.</summary>
+    void AssumeAllSeen()
+    {
+    }
+
     /// <summary>Connects, joins the group and starts reporting events from the link's own thread. The link reconnects
     /// automatically after <see cref="LinkEvent.Lost"/>.</summary>
     void Start(Action<LinkEvent> onEvent);

@@ -59,6 +59,7 @@ internal static class CommitMachine
         var next = state with
         {
             Phase = working, WasActive = true, WasInMinority = false, IsResuming = false, HasHandedOver = false,
+            InheritsEpoch = false,
         };
         if (working.Leader != state.Local!.Value.NodeId || working.Adopted.IsEmpty)
         {

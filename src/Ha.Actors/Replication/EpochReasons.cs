@@ -61,7 +61,8 @@ internal static class EpochReasons
             return NoQuorum(state, votes, VoteChecks.Missing(state, answered, []));
         }
 
-        if (state.WasActive && UnfencedPairRules.PeerToAssumeOff(state) is { } peer)
+        var mayAct = state.WasActive || state.Phase is ReplicaPhase.Gathering { AskedForFencing.IsEmpty: false };
+        if (mayAct && UnfencedPairRules.PeerToAssumeOff(state) is { } peer)
         {
             return $"{peer} is unreachable. This node continues alone as soon as it reaches its gateway or serves a client, and {peer} answers for no virtual IP. "
                 + $"If this persists, check the link between the nodes, and this node's network and firewall. If you have verified that {peer} is powered off, run 'ha node confirm-off {peer}'.";
@@ -76,7 +77,7 @@ internal static class EpochReasons
         var isConnected = state.Members.Any(member => missing.Contains(state.NameOf(member.NodeId)));
         var confirm = string.Join(" and ", missing.Select(name => $"'ha node confirm-off {name}'"));
         var cib = CommitMachine.CibWithUncommitted(state);
-        var problem = !state.WasActive ? $"The cluster cannot manage resources without {names}, "
+        var problem = !mayAct ? $"The cluster cannot manage resources without {names}, "
             + $"{(missing.Count == 1 ? "whose vote is" : "whose votes are")} needed for quorum. Start ha on {names}, or repair the network."
             : missing.Select(name => FormationChecks.WhyNotFenced(state, cib, name))
                 .FirstOrDefault(why => why.Length > 0) is { } why
@@ -86,7 +87,7 @@ internal static class EpochReasons
             : isConnected
             ? $"{names} {verb} connected but not counted toward quorum, probably because ha is hung or cannot write to disk there. {names} must be fenced before {its} resources can fail over."
             : $"{names} {verb} unreachable and must be fenced before {its} resources can fail over.";
-        var isNamedLast = state.WasActive && !isConnected
+        var isNamedLast = mayAct && !isConnected
             && missing.All(name => FormationChecks.WhyNotFenced(state, cib, name).Length == 0);
         return $"{problem} If you have verified that {(isNamedLast ? itIs : $"{names} {verb}")} powered off, run {confirm}{(VoteChecks.Voters(state).Count > 3 ? " on this node" : "")}.";
     }

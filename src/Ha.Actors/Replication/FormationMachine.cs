@@ -460,10 +460,10 @@ internal static class FormationMachine
             .Where(
                 name => FormationChecks.WhyNotFenced(state, CommitMachine.CibWithUncommitted(state), name).Length == 0)
             .ToValueList();
-        // Never fence from a minority, or from a daemon that has not been in an epoch: the missing nodes may be the
-        // working cluster.
-        if (!state.WasActive || missing.IsEmpty || missing == gathering.AskedForFencing
-            || !VoteChecks.MayFence(state, answered))
+        // Never fence from a minority, or from a host that has not been in an epoch since its boot: the missing nodes
+        // may be the working cluster.
+        if (!(state.WasActive || InheritedEpochRules.MayFence(step, state, waited)) || missing.IsEmpty
+            || missing == gathering.AskedForFencing || !VoteChecks.MayFence(state, answered))
         {
             return state;
         }

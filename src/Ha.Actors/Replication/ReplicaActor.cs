@@ -196,6 +196,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         }
 
         _state = ReplicaMachine.Start(log, damage, Context.Now);
+        InheritEpoch();
         if (opening is LogOpening.Unusable unusable)
         {
             Step(new ReplicaInput.StoreFailed(unusable.Reason));
@@ -393,6 +394,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         var before = _state;
         (_state, var effects) = ReplicaMachine.Step(_config, _state, input, Context.Now);
         TickSoon();
+        UpdateMark();
         foreach (var effect in effects)
         {
             ApplyEffect(effect);
@@ -459,6 +461,7 @@ public sealed partial class ReplicaActor(NodePorts ports) : UntypedActor, IWithT
         PeerProblems = _peerProblems,
         PeersToAskAbout = LastHostRules.PeersToAskAbout(state),
         AssumedOff = UnfencedPairRules.AssumptionOf(state),
+        InheritsEpoch = state.InheritsEpoch,
         DiscardedLogs = state.DiscardedLogs,
         Unwritable = UnwritableOf(state),
         WritableSince = state.WritableSince,

@@ -81,6 +81,9 @@ public sealed record ReplicaView(
     /// <summary>See <see cref="LastHostRules.PeersToAskAbout"/>.</summary>
     public ValueList<string> PeersToAskAbout { get; init; } = [];
 
+    /// <summary>See <see cref="ReplicaState.InheritsEpoch"/>.</summary>
+    public bool InheritsEpoch { get; init; }
+
     /// <summary>The peer that the active epoch only assumes to be off, or null.</summary>
     public Assumption? AssumedOff { get; init; }
 

@@ -279,6 +279,10 @@ public sealed record ReplicaState
     /// to form an epoch.</summary>
     public bool WasActive { get; init; }
 
+    /// <summary>True until this daemon's first epoch, if <see cref="InheritedEpochRules"/> let it act for the previous
+    /// one.</summary>
+    public bool InheritsEpoch { get; init; }
+
     /// <summary>True if the engine has reported no quorum since this node's last epoch.</summary>
     public bool WasInMinority { get; init; }
 

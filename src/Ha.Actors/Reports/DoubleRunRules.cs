@@ -28,7 +28,7 @@ internal static class DoubleRunRules
     {
         TimeAlone? known = null;
         return new ReportSource.Known(AttributeKeys.DoubleRun.Name, view =>
-            (known = Next(known, view)) is { Report: { Resources: [_, ..] } report }
+            (known = Next(known, view)) is { Report: { Resources: [_, ..], Until: > 0 } report }
                 ? AttributeKeys.DoubleRun.Format(report) : null);
     }
 
@@ -39,7 +39,12 @@ internal static class DoubleRunRules
         {
             var isSame = known?.Report.Until is { } end && (end == 0 || assumed.Since - end < BriefMeetingSeconds);
             var report = isSame ? known!.Report with { Until = 0 } : new(assumed.Since, 0, []);
-            return new(report, view.Cib.Status.Find(view.Self));
+            var own = view.Cib.Status.Find(view.Self);
+
+            // An address that this node gives up has stopped by the time that the nodes meet.
+            var yielded = AttributeKeys.HeldByPeer.WordsOf(own)
+                .Where(id => own!.HistoryOf(id) is { } history && ActivityChecks.Of(history) == Activity.Started);
+            return new(report with { Resources = [.. report.Resources.Union(yielded)] }, own);
         }
 
         if (known is null || view.Epoch is not EpochState.Active active)

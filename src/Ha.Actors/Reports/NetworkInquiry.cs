@@ -29,7 +29,7 @@ internal sealed record NetworkAnswer(NetworkFault Fault)
 internal static class NetworkInquiry
 {
     // Each one needs a packet socket, and switches limit the rate of ARP.
-    private const int MaxWatched = 4, MaxProbed = 3;
+    public const int MaxWatched = 4, MaxProbed = 3;
 
     /// <summary>Returns the node's standing.</summary>
     /// <param name="network">The host's network.</param>
@@ -56,6 +56,13 @@ internal static class NetworkInquiry
     /// <summary>Returns whether a third party answers a ping.</summary>
     public static Task<bool> Ping(IHostNetwork network, Cib cib, string address) =>
         network.Answers(address, isNeighbor: ThirdPartiesOption.Of(cib.Configuration) is null);
+
+    /// <summary>Runs one round of probes on the link of a pair.</summary>
+    public static async Task<LinkRound> Probe(IHostNetwork network, PeerLink link, bool acknowledges)
+    {
+        var nextHop = link.HasNextHop ? network.HasNextHop(link.Own) : Task.FromResult(true);
+        return await network.Probe(link, acknowledges) with { HasLostNextHop = !await nextHop };
+    }
 
     /// <summary>Tests the path to an address for packet loss. Only a gap in the first pings causes more.</summary>
     public static async Task<ValueList<bool>> Burst(IHostNetwork network, string address)

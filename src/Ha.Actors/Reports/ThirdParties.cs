@@ -13,9 +13,6 @@ internal static class ThirdParties
     private const int ObservationsBetweenTests = 30;
     private const int ObservationsWithoutClients = 2;
 
-    // The first attempts may fall into the peer's boot.
-    private const int QuickLinkTests = 3;
-
     // Below the delay of a warning, so that the nodes agree before an alert is due.
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
@@ -33,7 +30,7 @@ internal static class ThirdParties
         return new ReportSource.Observed(AttributeKeys.ThirdParties.Name, view => Observe(network, view, search))
         {
             Interval = s_interval,
-            PauseAfter = _ => search.IsOn || search.AwaitsPeer ? s_searchInterval
+            PauseAfter = _ => search.IsOn || search.Link.AwaitsPeer ? s_searchInterval
                 : search.HasLoss ? s_lossInterval : null,
             IsNeeded = view => view.IsActive && ThirdPartyRules.AppliesTo(view.Cib.Configuration, view.Self),
         };
@@ -100,24 +97,13 @@ internal static class ThirdParties
     private static async Task<PeerLink?> Link(
         IHostNetwork network, ReplicaView view, ClientNetwork found, Search search)
     {
-        // The link stays while the peer reboots, so that it is ready as soon as the peer has tested it too.
-        var hasPeer = ThirdPartyReport.OfRunning(view.Cib).Any(one => one.Node != view.Self);
-        var mayLink = search.NoticesSilence && Witnesses.OtherNodes(view.Cib.Configuration).Count == 2;
-        search.AwaitsPeer = mayLink && !hasPeer && found.Gateways.Any() && search.WaitsForPeer++ < QuickLinkTests;
-        if (mayLink && !hasPeer)
-        {
-            return search.IsLinkProven ? search.Link : null;
-        }
-
-        var link = mayLink ? SubnetRules.LinkOf(view.Cib, view.Self, found) : null;
-        search.LinkTests = link == search.Link ? search.LinkTests : 0;
-        (search.IsLinkProven, search.Link) = (search.IsLinkProven && link == search.Link, link);
-        if (link is not null && !search.IsLinkProven && search.LinkTests++ % ObservationsBetweenTests < QuickLinkTests)
-        {
-            search.IsLinkProven = await network.Probe(link, acknowledges: false) is { HasRouter: true, IsTwoWay: true };
-        }
-
-        return search.IsLinkProven ? link : null;
+        var next = search.NoticesSilence ? LinkSearchRules.Next(search.Link, view.Cib, view.Self, found) : search.Link;
+        next = !next.IsTestDue ? next
+            : LinkSearchRules.AfterTest(next, await network.Probe(next.Link!, acknowledges: false));
+        var hasNextHop = LinkSearchRules.AsksNextHop(next, view.Cib.Configuration)
+            && await network.HasNextHop(next.Link!.Own);
+        search.Link = LinkSearchRules.AfterNextHop(next, hasNextHop);
+        return search.Link.Published;
     }
 
     // Only one observation runs at a time.
@@ -141,14 +127,6 @@ internal static class ThirdParties
 
         public int UntilBurst { get; set; }
 
-        public PeerLink? Link { get; set; }
-
-        public bool IsLinkProven { get; set; }
-
-        public int LinkTests { get; set; }
-
-        public bool AwaitsPeer { get; set; }
-
-        public int WaitsForPeer { get; set; }
+        public LinkSearch Link { get; set; } = new();
     }
 }

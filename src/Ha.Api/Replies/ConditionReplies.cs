@@ -35,3 +35,6 @@ internal sealed record ConditionsReply(IReadOnlyList<ConditionReply> Conditions)
 {
     public string Schema { get; init; } = "ha/conditions/1";
 }
+
+/// <summary>A problem, and the command to run next.</summary>
+internal sealed record AttentionReply(string Text, string Next);

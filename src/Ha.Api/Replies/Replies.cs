@@ -64,15 +64,15 @@ internal sealed record StatusReply
     /// timeouts. Null while it is unknown.</summary>
     public long? LostAfterMs { get; init; }
 
+    /// <summary>How two nodes would settle a split by fencing; null in any other cluster.</summary>
+    public SplitReply? Split { get; init; }
+
     /// <summary>A description of the latest transition's progress.</summary>
     public required string Transition { get; init; }
 
     /// <summary>Pass this value as the <c>after</c> query parameter to long-poll for the next status change.</summary>
     public string Token { get; init; } = "";
 }
-
-/// <summary>A problem, and the command to run next.</summary>
-internal sealed record AttentionReply(string Text, string Next);
 
 /// <summary>A node in <c>ha status</c>.</summary>
 internal sealed record NodeReply

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.Actors.Fencing;
 using Ha.Actors.Messaging;
 using Ha.Actors.Replication;
 using Ha.Api.Procedures;
@@ -61,6 +62,9 @@ internal static class StatusView
             NodesOnline = CountOnline(view, nodes),
             NodesTotal = nodes.Count,
             LostAfterMs = Milliseconds(view.DetectionTime),
+            Split = SplitForecast.Of(view, now) is var (survivor, times) && view.DetectionTime > TimeSpan.Zero
+                ? new(survivor, [.. times.Select(one => new HangReply(one.Key, (long)one.Value.TotalMilliseconds))])
+                : null,
             Resources = resources,
             Databases = view.IsActive && DatabaseView.All(cib).SelectMany(
                 one => one.Servers()).ToList() is [_, ..] servers

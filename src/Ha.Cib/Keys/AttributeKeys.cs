@@ -77,6 +77,12 @@ public static class AttributeKeys
     /// <summary>The services whose address another machine has claimed.</summary>
     public static readonly AttributeKey AddressClaims = Text("#address-claims", Daemon);
 
+    /// <summary>The peers whose cluster port refuses this node's new connections.</summary>
+    public static readonly AttributeKey BlockedPorts = Text("#blocked-ports", Daemon);
+
+    /// <summary>The virtual IPs that a node which runs alone without fencing leaves to its peer.</summary>
+    public static readonly AttributeKey HeldByPeer = Text("#held-by-peer", Daemon);
+
     /// <summary>See <see cref="StoreReport"/>.</summary>
     public static readonly AttributeKey WitnessStore = Text("#witness-store", Daemon);
 

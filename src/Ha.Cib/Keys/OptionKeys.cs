@@ -39,7 +39,7 @@ public static class OptionKeys
         "Delay before fencing the node whose resources have the higher total priority, so that it survives when two nodes try to fence each other");
     public static readonly OptionKey<string> ThirdParties = Words(ThirdPartiesOption.Name,
         "IP addresses that a node pings to find out whether it can serve clients, or none. "
-        + "A node that gets no answer loses a fence race (default: the gateway and neighbors on the network of the virtual IPs)", Own);
+        + "A node that gets no answer and serves no client loses a fence race (default: the gateway and neighbors on the network of the virtual IPs)", Own);
     public static readonly OptionKey<bool> FailoverWithoutFencing = Flag(UnfencedPair.Option, false,
         "Whether one of two nodes continues when it loses the other, although fencing is disabled. "
         + "Resources then run twice while the nodes cannot reach each other", OwnUntilUndo);

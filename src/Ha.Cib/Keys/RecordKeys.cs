@@ -15,6 +15,8 @@ public static class RecordKeys
 #pragma warning disable CS1591 // The type of each record describes it.
     public static readonly RecordKey<PendingPowerOn> PowerOns = Add(
         "power-on-*", "fencing", "until the host is switched on", () => RecordJson.Default.PendingPowerOn, one => one.Target);
+    public static readonly RecordKey<PowerOffTime> PowerOffTimes = Add(
+        "power-off-time-*", "fencing", "until the node's next fencing test, or its removal", () => RecordJson.Default.PowerOffTime, one => one.Target);
     public static readonly RecordKey<WrongDevice> WrongDevices = Add(
         "wrong-device-*", "fencing", "until the device reports the node as on, or gets another plug",
         () => RecordJson.Default.WrongDevice, one => Digest($"{one.Device} {one.Target}"));

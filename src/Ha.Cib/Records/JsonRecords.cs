@@ -47,6 +47,7 @@ public static class JsonRecords
 [JsonSerializable(typeof(DoubleRun))]
 [JsonSerializable(typeof(HostRecord))]
 [JsonSerializable(typeof(PendingPowerOn))]
+[JsonSerializable(typeof(PowerOffTime))]
 [JsonSerializable(typeof(Procedure))]
 [JsonSerializable(typeof(StoreInUse))]
 [JsonSerializable(typeof(StoreRecord))]

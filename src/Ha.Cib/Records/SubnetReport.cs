@@ -40,4 +40,5 @@ public sealed record SubnetReport(string Address, int Length, string? Gateway = 
 /// <param name="Own">The node's address.</param>
 /// <param name="Peer">The address of the other host of its pair.</param>
 /// <param name="Router">The node's gateway.</param>
-public sealed record PeerLink(string Own, string Peer, string Router);
+/// <param name="HasNextHop">True if a router beyond the gateway answers too.</param>
+public sealed record PeerLink(string Own, string Peer, string Router, bool HasNextHop = false);

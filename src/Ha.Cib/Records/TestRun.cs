@@ -36,7 +36,7 @@ public sealed record TestStep(
     public const string Inspect = "inspect", Health = "health", RestartDaemon = "restart-daemon";
 
     /// <summary>The kinds that reset no host.</summary>
-    public const string Move = "move", Kill = "kill";
+    public const string Move = "move", Kill = "kill", Isolate = "isolate";
 
     /// <summary>The kinds that reset a host.</summary>
     public const string Fence = "fence", Failover = "failover", HangDaemon = "hang-daemon", CutLink = "cut-link";

@@ -68,6 +68,13 @@ internal static class StatusText
 
         text.Append('\n').Append(table);
         AppendSilences(text, status);
+        if (status.Split is var (survivor, hangs))
+        {
+            var times = hangs.Select(one => $"{Math.Round(one.FencedAfterMs / 1000.0)} s for {one.Node}");
+            text.Append(survivor is null ? "  In a split, a random delay decides which node survives."
+                : $"  In a split, {survivor} survives.");
+            text.Append(CultureInfo.InvariantCulture, $" The failover of a hung node takes {string.Join(" and ", times)}, plus the fencing and the start.\n");
+        }
     }
 
     private static void AppendSilences(StringBuilder text, StatusReply status)

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Ha.Actors.Replication;
 using Ha.Api.Procedures.ClusterTests;
@@ -17,16 +18,21 @@ namespace Ha.Daemon.ClusterTests;
 /// <param name="view">Returns the committed state.</param>
 /// <param name="kill">Kills the processes of a resource, and returns false if it has none.</param>
 /// <param name="ringAddresses">Returns the cluster addresses of all nodes.</param>
+/// <param name="mark">What the next daemon inherits from this one.</param>
 internal sealed class HostFaults(
-    Func<ReplicaView> view, Func<ResourceHistory, bool> kill, Func<IReadOnlyCollection<IPAddress>> ringAddresses)
+    Func<ReplicaView> view, Func<ResourceHistory, bool> kill, Func<IReadOnlyCollection<IPAddress>> ringAddresses,
+    EpochMark mark)
 {
     private const string Runner = "/usr/bin/systemd-run";
-    private const string Table = "inet ha_cluster_test";
+    private const string Table = "inet ha_cluster_test", ArpTable = "arp ha_cluster_test";
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
 
     // Longer than the other nodes wait before they fence this one, plus a slow fencing.
     private long Seconds => (long)(5 * view().DetectionTime.TotalSeconds) + 120;
+
+    private static string WithoutNft =>
+        $"It needs the nft command. To install it, {Distribution.Host.Install(Distribution.Host.Packages.Nftables)}.";
 
     public static Task<TestOutcome> RestartDaemon() => RunLater("systemctl --no-block restart ha.service");
 
@@ -49,8 +55,7 @@ internal sealed class HostFaults(
         if (peers is [] || CommandFiles.InSearchPath("nft") is not { } nft)
         {
             return Task.FromResult(new TestOutcome(
-                Skipped: peers is [] ? "It needs cluster addresses that are given as IP addresses."
-                    : $"It needs the nft command. To install it, {Distribution.Host.Install(Distribution.Host.Packages.Nftables)}."));
+                Skipped: peers is [] ? "It needs cluster addresses that are given as IP addresses." : WithoutNft));
         }
 
         var rules = string.Concat(peers.GroupBy(address => address.AddressFamily).Select(family =>
@@ -65,6 +70,27 @@ internal sealed class HostFaults(
         return RunLater($"{nft} 'table {Table} {{\n{rules}}}' && sleep {Seconds}; {nft} delete table {Table}");
 
         static string Plain(IPAddress address) => new IPAddress(address.GetAddressBytes()).ToString();
+    }
+
+    /// <summary>Makes this host look as if it had been reset. All its packets are dropped until the elements expire in
+    /// the kernel, and the next daemon waits for its peer as after a boot.</summary>
+    public Task<TestOutcome> Isolate()
+    {
+        if (CommandFiles.InSearchPath("nft") is not { } nft)
+        {
+            return Task.FromResult(new TestOutcome(Skipped: WithoutNft));
+        }
+
+        var seconds = (long)TestSteps.IsolationOf(view()).TotalSeconds;
+        var cards = string.Join(", ", NetworkInterface.GetAllNetworkInterfaces()
+            .Where(nic => nic.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+            .Select(nic => $"{nic.GetIPProperties().GetIPv4Properties().Index} timeout {seconds}s"));
+        var rules = $"set cut {{ type iface_index; flags timeout; elements = {{ {cards} }}; }}\n"
+            + "chain inward { type filter hook input priority -300; iif @cut drop; }\n"
+            + "chain outward { type filter hook output priority 300; oif @cut drop; }\n";
+        mark.Close();
+        return RunLater(
+            $"{nft} 'table {Table} {{\n{rules}}}\ntable {ArpTable} {{\n{rules}}}' && kill -KILL {Environment.ProcessId} && sleep {seconds}; {nft} 'delete table {Table}; delete table {ArpTable}'");
     }
 
     private static async Task<TestOutcome> RunLater(string script)

@@ -33,6 +33,7 @@ internal sealed class HostTestActions(HostInventory inventory, HostFaults faults
         TestStep.Kill => Task.FromResult(faults.Kill(action.Services)),
         TestStep.RestartDaemon => HostFaults.RestartDaemon(),
         TestStep.HangDaemon => faults.HangDaemon(),
+        TestStep.Isolate => faults.Isolate(),
         _ => faults.CutLink(),
     };
 }

@@ -81,7 +81,7 @@ internal sealed partial class NodeHost
                 _settings, _settings.FenceAgentsWith(secrets), () => View, () => ClusterSeconds, new HostReader()),
             new HostFaults(
                 () => View, one => _builtIn.Kill(one.ResourceId) || _cgroups.KillProcesses(one.ResourceId, one.Agent),
-                () => _link.RingAddresses),
+                () => _link.RingAddresses, _mark),
             new TestClients(() => View.Cib, workloads, secrets));
     }
 

@@ -29,6 +29,7 @@ internal sealed partial class NodeHost
         HostSources.Disk(_settings.StateDirectory, () => Task.Run(() => FreeBytes(_settings.StateDirectory))),
         HostSources.Links,
         HostSources.PacketLoss,
+        .. _link is EmbeddedLink engine ? [BlockedPorts.Source(engine.Accepts)] : (ReportSource[])[],
         new ReportSource.Known(
             AttributeKeys.FailingAlerts.Name, view => _deliveries.Failing(view.Cib.Configuration.Alerts) is [_, ..] ids
                 ? AttributeKeys.FailingAlerts.Format(ids) : null),

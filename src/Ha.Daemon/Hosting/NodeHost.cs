@@ -79,6 +79,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly Action<CommitBatch>[] _commitListeners;
     private readonly PlanCache _plans = new();
     private readonly StartedDefinitionFiles _definitions;
+    private readonly EpochMark _mark;
     private readonly MetricsCollector? _metrics;
     private Listener? _health;
     private volatile LocalStopsChanged _localStops = new([]);
@@ -106,8 +107,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         _confirmations = new OffConfirmations(this, message => _node?.Tell(message));
         _system = ActorSettings.Start(settings);
         _log = Logging.GetLogger(_system.EventStream, settings.Name);
-        var started = StartRecordFile.Open(
-            Path.GetDirectoryName(settings.Socket) ?? "/run/ha", settings.StateDirectory, _system.Scheduler.Now);
+        var runDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha";
+        var started = StartRecordFile.Open(runDirectory, settings.StateDirectory, _system.Scheduler.Now);
+        _mark = EpochMarkFile.Open(runDirectory, started.Boot);
         PacemakerCheck.Run(settings.IsEmbedded, started.MayRunAny, Warn);
         _definitions = new StartedDefinitionFiles(settings.DefinitionDirectory, started, Warn);
 
@@ -156,7 +158,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Routers = _routerFacts,
             Secrets = secrets,
             Site = fenceAgents.Site,
-            RunDirectory = Path.GetDirectoryName(settings.Socket) ?? "/run/ha",
+            RunDirectory = runDirectory,
         };
         _builtIn = BuiltInCalls.Of(BuiltInAgents.Catalog.All, context);
         var journal = new OperationJournal(settings.OperationDirectory, _cgroups);
@@ -313,6 +315,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             Cores = Environment.ProcessorCount,
             InheritsResources = started.MayRunAny,
             Started = _definitions,
+            Mark = _mark,
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             Network = new HostNetwork(() => _link.RingAddresses),
             Objects = new S3Store(OpenSecrets(), _settings.Proxy(isDaemon: true)),

@@ -150,6 +150,10 @@ internal sealed class PeerConnection(
 
     // Creates a socket bound to this node's address on the network, because peers recognize cluster nodes by their
     // source address.
+    /// <summary>Returns whether the peer's port accepts a new connection on any network.</summary>
+    public async Task<bool> Accepts() => (await Task.WhenAll(peer.Addresses.Select(
+        (address, network) => TryConnect(address, network, CancellationToken.None)))).Contains(null);
+
     private Socket NewSocket(IPEndPoint to, int network)
     {
         var socket = new Socket(to.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -171,20 +175,27 @@ internal sealed class PeerConnection(
 
     private async Task ProbeHost(IPEndPoint address, int network, CancellationToken cancel)
     {
+        var error = await TryConnect(address, network, cancel);
+        if (error is null || Handshake.IsClosedByPeer(error))
+        {
+            events.OnHostAnswered(peer.Node, isEmpty: error is not null);
+        }
+    }
+
+    // Returns the error, or null if the peer has accepted the connection.
+    private async Task<Exception?> TryConnect(IPEndPoint address, int network, CancellationToken cancel)
+    {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(LostAfter / 2);
         try
         {
             using var socket = NewSocket(address, network);
             await socket.ConnectAsync(address, limit.Token);
-            events.OnHostAnswered(peer.Node, isEmpty: false);
+            return null;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
-            if (Handshake.IsClosedByPeer(e))
-            {
-                events.OnHostAnswered(peer.Node, isEmpty: true);
-            }
+            return e;
         }
     }
 

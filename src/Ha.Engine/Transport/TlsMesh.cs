@@ -104,6 +104,9 @@ internal sealed class TlsMesh : IAsyncDisposable
     /// <summary>Returns the state of the connections with a node, or null if it is not a peer.</summary>
     public PeerLinks? LinksOf(uint node, TimeSpan now) => ConnectionOf(node)?.Links(now);
 
+    /// <summary>Returns false if a peer's port accepts a new connection on no network.</summary>
+    public Task<bool> Accepts(uint node) => ConnectionOf(node)?.Accepts() ?? Task.FromResult(true);
+
     /// <summary>Probes whether the kernel of a node's host responds, unless a probe is already running.</summary>
     public void ProbeHost(uint node)
     {

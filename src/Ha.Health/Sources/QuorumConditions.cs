@@ -24,6 +24,10 @@ internal static class QuorumConditions
         "link-down", Severity.Warning, "A network link between two members is down.",
         "Repair the link.");
 
+    public static readonly ConditionKind PortBlocked = new(
+        "port-blocked", Severity.Warning, "A member refuses new connections to the cluster's port.",
+        "Open the port in its firewall, before a daemon restarts.");
+
     public static readonly ConditionKind PacketLoss = new(
         "packet-loss", Severity.Warning, "A node loses packets to all others, so its virtual IPs move away.",
         "Check the node's cables, network cards and switch ports.");
@@ -33,7 +37,8 @@ internal static class QuorumConditions
         .Select(problem => OfPeer(input.View.Self, problem))
         .Concat(input.View.Epoch is EpochState.Inactive inactive
             ? [WithoutQuorum(input.View, inactive) with { Affected = AwaitingFencing(input, inactive) }]
-            : LinksOfOthers(input.Cib, input.View.Self).Concat(LossyNodes(input.Cib)));
+            : LinksOfOthers(input.Cib, input.View.Self).Concat(LossyNodes(input.Cib))
+                .Concat(BlockedPorts(input.View)));
 
     /// <summary>Returns the keys of the problems that can keep a node out of the cluster.</summary>
     public static IEnumerable<string> ObstaclesOf(ReplicaView view, string node) => view.PeerProblems
@@ -52,6 +57,17 @@ internal static class QuorumConditions
         select new Actors.Messaging.PeerProblem(
             peer, PeerProblemKind.PacketLoss,
             $"{peer} reports that the network to this node loses packets. Check the cables, the switch ports and 'ip -s link' on both hosts.");
+
+    private static IEnumerable<Condition> BlockedPorts(ReplicaView view) =>
+        from node in view.Cib.Status.Nodes
+        where node is { IsMember: true, IsProcessUp: true }
+        from peer in AttributeKeys.BlockedPorts.WordsOf(node)
+        where view.LinkMembers.Contains(peer)
+        group node.Name by peer into blocked
+        select PortBlocked.Of(
+            blocked.Key,
+            $"{blocked.Key} refuses new connections from {string.Join(" and ", blocked)} to the cluster's port. Only the established ones still work, so a restart of ha can get a node fenced.",
+            $"Open the TCP port of nodes.conf (5490 by default) in the firewall of {blocked.Key}, before you restart or upgrade ha.");
 
     private static IEnumerable<Condition> LossyNodes(Cib cib) =>
         from node in cib.Status.Nodes

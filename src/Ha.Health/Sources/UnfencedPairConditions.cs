@@ -22,7 +22,7 @@ internal static class UnfencedPairConditions
         where input.Now - report.Until < ShownSeconds
         select RanTwice.Of(
             "",
-            $"{CauseText.Join(report.Resources)} ran on both nodes for about {Length(report.Until - report.Since)}, because the nodes had lost contact and there is no fencing.",
+            $"{CauseText.Join(report.Resources)} ran on both nodes during a split of about {Length(report.Until - report.Since)}, because there is no fencing.",
             "The cluster keeps one copy. Check the data that clients may have written to the other, and the network between the nodes.");
 
     /// <summary>Returns the description of a peer that this node only assumes to be off.</summary>
@@ -34,6 +34,13 @@ internal static class UnfencedPairConditions
         if (view.Hosts.Contains(peer))
         {
             return kind.Of(peer, $"{peer} is up, but its ha daemon has not joined. {effect}", $"Run 'systemctl start ha' on {peer}.");
+        }
+
+        if (AttributeKeys.HeldByPeer.WordsOf(view.Cib.Status.Find(view.Self)) is [_, ..] held)
+        {
+            return kind.Of(
+                peer, $"{peer} is unreachable, but answers for {CauseText.Join(held)}, so this node leaves that to it. {effect}",
+                $"Repair the cluster's link between the nodes. Run 'ha status' on {peer} to see whether it serves.");
         }
 
         return kind.Of(

@@ -292,6 +292,7 @@ internal static class LiveInput
         var constraints = new List<Constraint>(cib.Configuration.Constraints.Count);
         constraints.AddRange(cib.Configuration.Constraints.Select(WithProbes));
         constraints.AddRange(RestartRequests.Bans(cib));
+        constraints.AddRange(BansForPeer(cib));
         foreach (var move in cib.Status.Moves)
         {
             // For a promotable clone, a move applies to the promoted role, because the instances already run wherever
@@ -315,6 +316,17 @@ internal static class LiveInput
         constraints.Sort((one, other) => string.CompareOrdinal(one.Id, other.Id));
         return constraints.ToValueList();
     }
+
+    // The report outlasts the split by a moment.
+    private static IEnumerable<Constraint> BansForPeer(Cib cib) =>
+        from node in cib.Status.Nodes
+        from resource in AttributeKeys.HeldByPeer.WordsOf(node)
+        where cib.Status.Nodes.All(other => other.Name == node.Name || other.IsProcessUp != true)
+        select new LocationConstraint
+        {
+            Id = LocationConstraints.HeldByPeerPrefix + resource, Resource = resource, Node = node.Name,
+            Score = "-INFINITY",
+        };
 
     private static bool MovesByRole(Configuration configuration, string resource)
     {

@@ -33,17 +33,16 @@ internal static class AddressClaims
             var isV6 = address.AddressFamily == AddressFamily.InterNetworkV6;
             using var socket = PacketSockets.ForAddressClaims(device, isV6);
             var others = await Ask(socket, address, mac, isUrgent ? s_urgentWait : s_wait);
-            var held = nic.GetIPProperties().UnicastAddresses.Select(one => one.Address).ToList();
+            var held = AddressesOf(nic);
             if (others.Count > 0 && !isUrgent
                 && held.Find(one => one.AddressFamily == address.AddressFamily && !one.Equals(address)) is { } own)
             {
                 others.ExceptWith(await Ask(socket, own, mac, s_urgentWait * 2));
             }
 
-            if (others.Count > 0 && defends && held.Contains(address))
+            if (others.Count > 0 && defends)
             {
-                socket.Send(isV6 ? AnnouncementCodec.NeighbourAdvertisement(address, mac)
-                    : AnnouncementCodec.GratuitousArp(address, mac));
+                Announce(address, nic);
             }
 
             return [.. others.Select(TextOf).Order(StringComparer.Ordinal)];
@@ -54,9 +53,34 @@ internal static class AddressClaims
         }
     }
 
+    /// <summary>Announces an address, if the interface has it.</summary>
+    public static void Announce(IPAddress address, NetworkInterface? nic)
+    {
+        if (nic is null || !AddressesOf(nic).Contains(address)
+            || PacketSockets.EthernetOf(nic, address) is not var (device, mac))
+        {
+            return;
+        }
+
+        try
+        {
+            var isV6 = address.AddressFamily == AddressFamily.InterNetworkV6;
+            using var socket = PacketSockets.ForAddressClaims(device, isV6);
+            socket.Send(isV6 ? AnnouncementCodec.NeighbourAdvertisement(address, mac)
+                : AnnouncementCodec.GratuitousArp(address, mac));
+        }
+        catch (SocketException)
+        {
+            // The interface has gone down, or the daemon may not send raw frames.
+        }
+    }
+
     /// <summary>Returns a MAC address as <c>ip link</c> shows it.</summary>
     public static string TextOf(PhysicalAddress mac) =>
         string.Join(':', mac.GetAddressBytes().Select(part => Convert.ToHexStringLower([part])));
+
+    private static List<IPAddress> AddressesOf(NetworkInterface nic) =>
+        [.. nic.GetIPProperties().UnicastAddresses.Select(one => one.Address)];
 
     private static async Task<HashSet<PhysicalAddress>> Ask(
         Socket socket, IPAddress address, PhysicalAddress mac, TimeSpan wait)

@@ -20,7 +20,6 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
 
     // Listing the interfaces is slow on a host with many containers, and reading the neighbors is not.
     private const long InterfaceListMs = 9000;
-    private const int DiscardPort = 9;
 
     private (ValueList<IPAddress> VirtualIps, long At, ClientNetwork Network, string[] Names)? _surveyed;
 
@@ -72,6 +71,10 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         && await NetworkProbe.AnswersPing(host, s_pingTimeout, CancellationToken.None));
 
     /// <inheritdoc/>
+    public Task<bool> HasNextHop(string own) =>
+        Task.Run(async () => AddressText.Parse(own) is { } address && await NextHop.Answers(address));
+
+    /// <inheritdoc/>
     public Task<ValueList<bool>> Burst(string address, int pings) => Task.Run(async () =>
     {
         var answers = new List<Task<bool>>();
@@ -83,6 +86,14 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
 
         return (await Task.WhenAll(answers)).ToValueList();
     });
+
+    /// <inheritdoc/>
+    public async Task<bool> AnswersAfter(string address, TimeSpan pause)
+    {
+        await Task.Delay(pause, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return AddressText.Parse(address) is { } host
+            && await NetworkProbe.AnswersOnePing(host, s_pingTimeout, CancellationToken.None);
+    }
 
     /// <inheritdoc/>
     public Task<LinkRound> Probe(PeerLink link, bool acknowledges) => Task.Run(async () =>
@@ -118,6 +129,9 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         Task.Run(() => AddressClaims.Of(address, InterfaceOf(address), isUrgent, defends: false));
 
     /// <inheritdoc/>
+    public Task Announce(IPAddress address) => Task.Run(() => AddressClaims.Announce(address, InterfaceOf(address)));
+
+    /// <inheritdoc/>
     public async Task<bool> IsFiltered(string address, int port) => AddressText.ParseWithZone(address) is { } host
         && (await NetworkProbe.Run(new IPEndPoint(host, port), null, s_connectTimeout, default)).IsUnreachable;
 
@@ -128,15 +142,14 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         where fields is [_, _, "0x2" or "0x6", _, _, var name] && interfaces.Contains(name)
         select fields[0];
 
-    // Connecting a datagram socket only looks up the route. The destinations are reserved for documentation.
+    // Connecting a datagram socket only looks up the route.
     private static bool HasDefaultRoute(IPAddress own)
     {
-        var outside = AddressText.Parse(own.AddressFamily == AddressFamily.InterNetwork ? "203.0.113.254" : "3fff::1")!;
         try
         {
             using var socket = new Socket(own.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
             socket.Bind(new IPEndPoint(own, 0));
-            socket.Connect(outside, DiscardPort);
+            socket.Connect(NextHop.OutsideOf(own));
             return true;
         }
         catch (SocketException)

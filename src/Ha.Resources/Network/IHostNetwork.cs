@@ -27,7 +27,8 @@ public sealed record ClientSubnet(IPNetwork Prefix, string Own, ValueList<string
 /// <param name="HasRouter">True if the router has answered.</param>
 /// <param name="IsHeard">True if any packet of the peer has arrived.</param>
 /// <param name="IsTwoWay">True if the peer has answered, or has acknowledged this host's packets.</param>
-public sealed record LinkRound(bool HasRouter, bool IsHeard, bool IsTwoWay);
+/// <param name="HasLostNextHop">True if the router beyond the gateway has answered before, and not now.</param>
+public sealed record LinkRound(bool HasRouter, bool IsHeard, bool IsTwoWay, bool HasLostNextHop = false);
 
 /// <summary>What the clients of a service have done within a few seconds, as seen by its host.</summary>
 public sealed record ClientActivity
@@ -60,6 +61,13 @@ public interface IHostNetwork
     /// <param name="isNeighbor">True if the answer must not come through a router.</param>
     Task<bool> Answers(string address, bool isNeighbor);
 
+    /// <summary>Waits, sends one ping to a host, and returns within a second whether it has answered.</summary>
+    Task<bool> AnswersAfter(string address, TimeSpan pause);
+
+    /// <summary>Returns within a second whether the second router of the default route answers.</summary>
+    /// <param name="own">The address from which to ask.</param>
+    Task<bool> HasNextHop(string own);
+
     /// <summary>Sends a burst of pings to a host, and returns within a second which it has answered.</summary>
     Task<ValueList<bool>> Burst(string address, int pings);
 
@@ -81,6 +89,9 @@ public interface IHostNetwork
     /// <param name="address">The virtual IP.</param>
     /// <param name="isUrgent">True to wait for half a second, not two. The result then includes proxies.</param>
     Task<ValueList<string>> Claimants(IPAddress address, bool isUrgent);
+
+    /// <summary>Points the neighbors to this host for a virtual IP, if it has that address.</summary>
+    Task Announce(IPAddress address);
 
     /// <summary>Returns true if a host neither accepts nor resets a connection to a port, as with a firewall.</summary>
     Task<bool> IsFiltered(string address, int port);

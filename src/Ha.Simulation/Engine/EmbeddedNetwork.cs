@@ -77,7 +77,7 @@ public sealed class EmbeddedNetwork : ISimulatedNetwork
         if (HostOf(node) is { State: null, Link: { IsOpen: true } link } host && nodes.Any(one => one.NodeId == node))
         {
             var self = new LinkMember(node, ++_process);
-            host.State = ViewMachine.Start(self, nodes, _now());
+            host.State = ViewMachine.Start(self, nodes, _now()) with { HasSeenAll = link.HasSeenAll };
             link.Deliver(new LinkEvent.Connected(self, link.Name, nodes, ViewMachine.IsTwoNode(nodes)));
             Step(host, new ViewInput.TimePassed());
             _membership.Start(self);

@@ -27,7 +27,12 @@ public sealed class SimulatedLink : IClusterLink
     /// <inheritdoc/>
     public bool IsCorosync => _network is SimulatedNetwork;
 
+    internal bool HasSeenAll { get; private set; }
+
     internal bool IsOpen => _onEvent is not null;
+
+    /// <inheritdoc/>
+    public void AssumeAllSeen() => HasSeenAll = true;
 
     /// <inheritdoc/>
     public void Start(Action<LinkEvent> onEvent)

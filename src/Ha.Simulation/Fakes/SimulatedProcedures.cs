@@ -42,8 +42,17 @@ internal sealed class SimulatedProcedures(SimulatedCluster cluster)
         TestStep.RestartDaemon => () => cluster.Leave(host.Name, keepsResources: true, TimeSpan.FromSeconds(2)),
         TestStep.HangDaemon => () => cluster.Pause(host.Name, s_faultTime, withEngine: false),
         TestStep.CutLink => () => CutLink(host),
+        TestStep.Isolate => () => Isolate(host),
         _ => null,
     };
+
+    private void Isolate(SimulatedHost host)
+    {
+        CutLink(host);
+        cluster.KillDaemon(host.Name);
+        host.Truth.MarkedEpoch = null;
+        cluster.Scheduler.After(TimeSpan.FromSeconds(1), () => cluster.StartDaemon(host.Name));
+    }
 
     private void CutLink(SimulatedHost host)
     {

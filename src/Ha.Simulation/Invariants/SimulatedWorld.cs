@@ -90,6 +90,9 @@ public sealed class SimulatedHostTruth(string name)
     /// <summary>The daemon's record of their definitions, which has the same lifetime.</summary>
     public StartedDefinitions Definitions { get; internal set; } = new();
 
+    /// <summary>The epoch that the daemon has marked for the next one. It has the same lifetime.</summary>
+    public long? MarkedEpoch { get; internal set; }
+
     /// <summary>For each resource, the call that last started or reloaded it.</summary>
     public Dictionary<string, AgentRequest> StartedBy { get; } = new(StringComparer.Ordinal);
 
@@ -115,7 +118,7 @@ public sealed class SimulatedHostTruth(string name)
         Running.Clear();
         Promoted.Clear();
         FalselyStopped.Clear();
-        (Started, Definitions) = (new StartRecord(), new StartedDefinitions());
+        (Started, Definitions, MarkedEpoch) = (new StartRecord(), new StartedDefinitions(), null);
         Changed?.Invoke();
     }
 

@@ -38,7 +38,7 @@ internal sealed class NetworkRun : IDisposable
         };
         Lan = new SimulatedLan(Cluster, layout ?? new LanLayout(
             Sometimes(), Sometimes(), Sometimes(), Draw(true, false), Draw(int.MaxValue, int.MaxValue, 5, 0),
-            !Sometimes(), Sometimes(), Draw(true, false)));
+            !Sometimes(), Sometimes(), Draw(true, false), !Sometimes()));
         Cluster.AdjustPorts = (host, ports) => Lan.Connect(host, ports);
         if (!HasFencing)
         {
@@ -116,16 +116,19 @@ internal sealed class NetworkRun : IDisposable
         return this;
     }
 
+    /// <summary>Lets time pass.</summary>
+    public void Wait(double seconds) => RunUntil(seconds, static () => false);
+
     public void Dispose() => Cluster.Dispose();
 
     private bool Serves(SimulatedHost host) => Lan.CanServe(host) && host.Truth.Running.Contains(Service);
 
-    // A host cannot see that its rack is cut off if the gateway is in the rack, or that its firewall drops everything
-    // if nobody has ever answered it. Nor can it tell a dead gateway from its own isolation, unless a neighbor or a
+    // A host cannot see that its rack is cut off if nothing outside the rack has ever answered it, or that its firewall
+    // drops everything if nobody has. Nor can it tell a dead gateway from its own isolation, unless a neighbor or a
     // client shows that.
     private bool IsVisible(LanFault fault, SimulatedHost host) => (fault, Lan.Layout) switch
     {
-        (LanFault.RackUplink, { HasRouterInRack: true }) => !HasFencing,
+        (LanFault.RackUplink, { HasRouterInRack: true, HasNextHop: false }) => !HasFencing,
         (LanFault.Firewall, { PingLimit: 0, HasNeighbors: false }) => host == Standby,
         (LanFault.WithGateway, { HasNeighbors: false, PingLimit: > 0 }) =>
             HasFencing || (host == Standby && Lan.Layout.HasClients),

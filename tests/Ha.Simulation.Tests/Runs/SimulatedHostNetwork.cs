@@ -29,6 +29,12 @@ internal class SimulatedHostNetwork(SimulatedScheduler scheduler, SimulatedHost 
         return answers;
     }
 
+    public Task<bool> AnswersAfter(string address, TimeSpan pause) => Task.FromResult(false);
+
+    public Task<bool> HasNextHop(string own) => Task.FromResult(false);
+
+    public Task Announce(IPAddress address) => Task.CompletedTask;
+
     // The step of 37 spreads the losses over the burst.
     public async Task<ValueList<bool>> Burst(string address, int pings)
     {

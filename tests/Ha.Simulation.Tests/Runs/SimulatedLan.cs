@@ -16,9 +16,11 @@ namespace Ha.Simulation.Tests.Runs;
 /// <param name="Relays">True if the gateway forwards packets from one host to the other.</param>
 /// <param name="HasProxyArp">True if the gateway claims every address.</param>
 /// <param name="HasClients">True if clients send requests all the time.</param>
+/// <param name="HasNextHop">True if a router beyond the gateway answers.</param>
 internal sealed record LanLayout(
     bool IsV6 = false, bool HasClusterCable = false, bool HasRouterInRack = false, bool HasNeighbors = false,
-    int PingLimit = int.MaxValue, bool Relays = true, bool HasProxyArp = false, bool HasClients = true)
+    int PingLimit = int.MaxValue, bool Relays = true, bool HasProxyArp = false, bool HasClients = true,
+    bool HasNextHop = true)
 {
     public string Address(uint number) => IsV6 ? $"fd00::{number}" : $"10.0.0.{number}";
 }
@@ -58,6 +60,9 @@ internal sealed class SimulatedLan(SimulatedCluster cluster, LanLayout layout)
 
     public bool IsGatewayDead { get; set; }
 
+    /// <summary>The host that has last repeated its claim to the address in both racks.</summary>
+    public string? LastAnnouncer { get; private set; }
+
     public LanLayout Layout { get; set; } = layout;
 
     public LanPort this[SimulatedHost host]
@@ -70,9 +75,9 @@ internal sealed class SimulatedLan(SimulatedCluster cluster, LanLayout layout)
         }
     }
 
-    public void CutClusterCable()
+    public void CutClusterCable(bool isCut = true)
     {
-        _isClusterCableCut = true;
+        _isClusterCableCut = isCut;
         UpdateEngine();
     }
 
@@ -141,6 +146,21 @@ internal sealed class SimulatedLan(SimulatedCluster cluster, LanLayout layout)
             return answers;
         }
 
+        public async Task<bool> AnswersAfter(string address, TimeSpan pause)
+        {
+            await Delay(pause);
+            var answers = ReachesPeer && lan._ports.Values.All(port => port is { DropsIp: false, LacksAddress: false });
+            await Delay(TimeSpan.FromMilliseconds(answers ? 1 : 350));
+            return answers;
+        }
+
+        public async Task<bool> HasNextHop(string own)
+        {
+            var answers = lan.Layout.HasNextHop && !lan.IsGatewayDead && lan.CanServe(host);
+            await Delay(TimeSpan.FromMilliseconds(answers ? 5 : 700));
+            return answers;
+        }
+
         public async Task<ValueList<bool>> Burst(string address, int pings)
         {
             var answered = !await Answers(address, isNeighbor: true) ? 0
@@ -183,6 +203,12 @@ internal sealed class SimulatedLan(SimulatedCluster cluster, LanLayout layout)
             ValueList<string> claims = isHeld && ReachesPeer ? [Peer.Name] : [];
             await Delay(TimeSpan.FromSeconds(isUrgent ? 0.5 : 2));
             return isUrgent && lan.Layout.HasProxyArp && lan.HasRouter(host) ? claims.Add("gateway") : claims;
+        }
+
+        public Task Announce(IPAddress address)
+        {
+            lan.LastAnnouncer = ReachesPeer && host.Truth.Running.Contains(Service) ? host.Name : lan.LastAnnouncer;
+            return Task.CompletedTask;
         }
 
         public Task<bool> IsFiltered(string address, int port) => Task.FromResult(false);

@@ -32,6 +32,7 @@ public sealed class ConditionTests
             world => world.PeerProblems = [new PeerProblem("n2", PeerProblemKind.NoHeartbeat, "silent")],
             world => world.PeerProblems = []),
         ["link-down/n2/n3"] = Attribute(AttributeKeys.LinkDown.Name, "n2"),
+        ["port-blocked/n2"] = Attribute(AttributeKeys.BlockedPorts.Name, "n2"),
         ["packet-loss/n3"] = Commands("transient n1 #packet-loss n3; transient n2 #packet-loss n3", "transient n2 #packet-loss n1"),
         ["ran-twice"] = new(
             world => world.Apply(new CibChange.SetAttribute(

@@ -84,14 +84,18 @@ def power_off(cluster: Cluster, limit_s: float = LIMIT_S, closes_connections: bo
     return outage_s
 
 
+def reset_of(cluster: Cluster) -> str:
+    """Only a pair without a gateway uses "reboot". fence_ipmilan would turn that into an off and an on too."""
+    return "off" if cluster.has_bmcs or len(cluster.hosts) > 2 else "reboot"
+
+
 def hang(cluster: Cluster) -> float:
     incident = Incident(cluster)
     with Client(cluster) as client:
         cluster.debian("pause", incident.active)
         outage_s = client.outage_s(incident.wait_for_failover())
     cluster.settled_active()
-    # fence_ipmilan reboots a host with an off and an on.
-    incident.expect_fencings(["off" if cluster.has_bmcs else "reboot"])
+    incident.expect_fencings([reset_of(cluster)])
     return outage_s
 
 
@@ -137,7 +141,7 @@ def pulled_cable(cluster: Cluster, _runs: int) -> Iterator[str]:
         outage_s = client.outage_s(incident.wait_for_failover())
     cluster.debian("plug", incident.active)
     cluster.settled_active()
-    incident.expect_fencings(["off" if cluster.has_bmcs else "reboot"])
+    incident.expect_fencings([reset_of(cluster)])
     yield f"the unplugged host {incident.active} lost; outage {outage_s:.2f} s"
 
 

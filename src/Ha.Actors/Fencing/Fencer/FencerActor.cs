@@ -63,7 +63,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
         switch (effect)
         {
             case FencerEffect.RunAgent run:
-                RunAgent(run.Request);
+                RunAgent(run.Request, run.MustSilence);
                 break;
             case FencerEffect.EndAgent end:
                 _agents[end.Target].Cancel();
@@ -85,7 +85,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
                 break;
             case FencerEffect.ProbeLink probe:
                 Context.Run(
-                    () => ports.Network!.Probe(probe.Link, probe.Acknowledges),
+                    () => NetworkInquiry.Probe(ports.Network!, probe.Link, probe.Acknowledges),
                     round => new FencerInput.LinkProbed(round),
                     _ => new FencerInput.LinkProbed(new(false, false, false)));
                 break;
@@ -93,6 +93,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
                 executor.Tell(new ExecutorMessage.KeepRunning(keep.Time));
                 break;
             case FencerEffect.StopEverything stop:
+                ports.Mark.Close();
                 executor.Tell(new ExecutorMessage.StopEverything(stop.Reason));
                 break;
             case FencerEffect.ReportUnlogged report:
@@ -104,12 +105,12 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
         }
     }
 
-    private void RunAgent(FenceRequest request)
+    private void RunAgent(FenceRequest request, string? mustSilence)
     {
         var end = CancellationTokenSource.CreateLinkedTokenSource(ports.End);
         _agents.Add(request.Target, end);
         Context.Run(
-            () => ports.FenceAgents.Run(request, end.Token),
+            () => PowerOffCheck.Run(ports, request, mustSilence, end.Token),
             result => new FencerInput.AgentEnded(request.Target, result),
             fault => new FencerInput.AgentEnded(request.Target, new(false, fault.Message, "", TimeSpan.Zero)));
     }

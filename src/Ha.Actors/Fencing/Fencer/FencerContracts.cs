@@ -50,7 +50,9 @@ internal closed record FencerInput
 
 internal closed record FencerEffect
 {
-    public sealed record RunAgent(FenceRequest Request) : FencerEffect;
+    /// <param name="Request">The call.</param>
+    /// <param name="MustSilence">The address for the <see cref="PowerOffCheck"/>, if the call ends the host.</param>
+    public sealed record RunAgent(FenceRequest Request, string? MustSilence = null) : FencerEffect;
 
     /// <summary>Ends the target's agent, which still reports <see cref="FencerInput.AgentEnded"/>.</summary>
     public sealed record EndAgent(string Target) : FencerEffect;

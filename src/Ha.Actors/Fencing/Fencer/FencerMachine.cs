@@ -21,6 +21,7 @@ internal static class FencerMachine
         var step = new FencerStep(context, state);
         Handle(step, input);
         SilentPeer.Watch(step);
+        PowerOffTimes.Watch(step);
         CanceledJobs.Report(step);
         UnfinishedReboots.UpdateRecords(step);
         return (step.State, step.Effects);

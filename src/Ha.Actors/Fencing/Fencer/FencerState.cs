@@ -77,6 +77,9 @@ internal sealed record TargetState
     /// <see cref="IsSwitchingOn"/>.</summary>
     public PendingPowerOn? PowerOnRecord { get; init; }
 
+    /// <summary>What the last test has shown, until that is in the log.</summary>
+    public PowerOffTime? PowerOffTime { get; init; }
+
     /// <summary>True while <see cref="AbsentPeers"/> waits for a device's answer, or for the time to ask again.</summary>
     public bool IsAskedAbout { get; init; }
 

@@ -43,6 +43,9 @@ internal sealed record FencingJob(string Id, FencingRecord Record, bool IsForEpo
     /// <summary>The time at which the job's latest agent was started; zero before the first.</summary>
     public TimeSpan AgentBeganAt { get; init; }
 
+    /// <summary>In a test, the target's last silence, and the cluster time at which it was noticed.</summary>
+    public (long Id, long At)? Silence { get; init; }
+
     /// <summary>The deadline for the current device, shared by all its retries.</summary>
     public TimeSpan Until { get; init; }
 }

@@ -95,6 +95,8 @@ internal static class FencingJobs
             : step.Now + FencingDevices.TimeoutOf(isForReboot ? "reboot" : action, parameters, configuration);
         job = job with { Until = until, AgentBeganAt = step.Now };
         step[job.Target] = step[job.Target] with { Job = job, Agent = new RunningAgent.OfJob() };
+        var address = FencingMachine.CutsPower(job.Progress)
+            ? PowerOffCheck.AddressOf(step.Cib, step.Self, job.Target) : null;
         step.Effects.Add(new FencerEffect.RunAgent(new FenceRequest
         {
             DeviceId = device.Id,
@@ -104,7 +106,7 @@ internal static class FencingJobs
             Parameters = parameters,
             Timeout = until - step.Now,
             IsForReboot = isForReboot,
-        }));
+        }, address));
     }
 
     private static void Advance(FencerStep step, FencingJob job, FencingNext next)
@@ -117,6 +119,7 @@ internal static class FencingJobs
             case FencingNext.Succeeded succeeded:
                 step.Warn($"Fencing of {job.Target} succeeded using {succeeded.Devices}.");
                 End(step, job, FencingState.Succeeded, succeeded.Devices, "");
+                PowerOffTimes.OnSucceeded(step, job);
                 UnfinishedReboots.Complete(step, job, wasCanceled: false);
                 break;
             case FencingNext.Failed failed:
@@ -173,13 +176,14 @@ internal static class FencingJobs
     {
         { WaitedForBoot: true } => "because that node was already fenced a moment ago and may still be booting",
         { IsBackup: true } => "because another node fences it first. This node takes over if that fails",
+        _ when step.View.InheritsEpoch => "because this daemon has restarted, and does not know since when that node may be fencing this one",
         { Fault: NetworkFault.NoAddress } => "because this node has lost its network link or its own address, so the fault is probably here",
         { Fault: NetworkFault.NoRoute } => "because this node has lost its default route, so the fault is probably here",
         { Fault: NetworkFault.GatewaySilent } => "because this node's gateway does not answer, so the fault is probably here",
         { Fault: not NetworkFault.None } => "because its pings get no answer, or only some, from "
             + $"{string.Join(" or ", ThirdPartyRules.ForRace(step.Cib, step.Self))}, so the fault is probably on this node",
         { IsInRace: false } => "because of priority-fencing-delay",
-        { Presence: Presence.Unsure } => "so that the two nodes do not fence each other at the same time. The link between them works only in part",
+        { Presence: Presence.Unsure } => "so that the two nodes do not fence each other at the same time. The link between them works only in part, or this node has lost its way to other networks",
         { Presence: Presence.Silent } => "so that the two nodes do not fence each other at the same time. If the standby is alive and reaches its gateway, it fences first",
         _ => "so that the two nodes do not fence each other at the same time. "
             + "The node that serves (in a tie, the one whose name sorts first) may fence first, and that is the other node",

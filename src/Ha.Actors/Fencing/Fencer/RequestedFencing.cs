@@ -116,7 +116,7 @@ internal static class RequestedFencing
             .AddRange(TestFencing.OtherDevices(step.Cib.Configuration, request));
         var plan = FencingMachine.Plan(
             step.Cib.Configuration, target, request.Action, forbidden, step.View.SilenceOf(target).ReportedOffBy,
-            isRunning: TestFencing.Includes(request));
+            isRunning: TestFencing.Includes(request), splits: !step.View.Hosts.Contains(target));
         FencingJobs.Start(step, new FencingJob(request.Id, request, IsForEpoch: false, plan), TimeSpan.Zero);
     }
 

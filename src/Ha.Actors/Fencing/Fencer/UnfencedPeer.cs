@@ -1,3 +1,4 @@
+using Ha.Actors.Execution;
 using Ha.Actors.Replication;
 using Ha.Actors.Reports;
 using Ha.InformationBase.Model;
@@ -16,9 +17,6 @@ internal static class UnfencedPeer
 
     // A peer that is sound has taken over by then, and one that is dead never will.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
-
-    // Covers a spanning tree that converges, as a node with fencing does.
-    private static readonly TimeSpan s_holdLimit = TimeSpan.FromSeconds(45);
 
     // Covers the pause and the next inquiry.
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(10);
@@ -45,8 +43,9 @@ internal static class UnfencedPeer
             return;
         }
 
+        var holdLimit = LocalStopRules.QuorumLossLimit + step.View.DetectionTime;
         var mayKeep = !wait.HasReleased && !answer.HeldByPeer.Intersect(own).Any()
-            && (!isCutOff || (MayBeNobodysFault(answer) && now - since < s_holdLimit));
+            && (!isCutOff || (MayBeSwitch(answer) && now - since < holdLimit));
         if (!answer.HeldByPeer.IsEmpty && last is not { SawPeer: true })
         {
             step.Warn($"{peer} is unreachable, but still answers for {answer.HeldByPeer[0]}. This node takes nothing over until that ends.");
@@ -68,8 +67,8 @@ internal static class UnfencedPeer
         _ => !answer.ReachesAny || (isPatient && !(isServing && answer.IsPeerAbsent)),
     };
 
-    // With a silent switch, nobody reaches either node, and running does no harm.
-    private static bool MayBeNobodysFault(NetworkAnswer answer) =>
+    // A silent switch cuts clients off from both nodes, so stopping would only add a restart to the outage.
+    private static bool MayBeSwitch(NetworkAnswer answer) =>
         answer is { Fault: NetworkFault.Isolated or NetworkFault.GatewaySilent, RefusesClients: false };
 }
 

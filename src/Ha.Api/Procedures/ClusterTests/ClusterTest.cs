@@ -110,8 +110,8 @@ internal sealed class ClusterTest() : ProcedureKind(ProcedureNames.ClusterTest)
             (TestState.Act, TestStep.Inspect) when step.Node == self => Do(step.Kind, all, found =>
                 new TestState(state.With(state.Run with { Hosts = [.. state.Run.Hosts, found.Host!] }))
                     .End(step with { State = TestStep.Passed })),
-            (TestState.Act, TestStep.Kill or TestStep.RestartDaemon or TestStep.HangDaemon or TestStep.CutLink)
-                when step.Node == self =>
+            (TestState.Act, TestStep.Kill or TestStep.RestartDaemon or TestStep.HangDaemon or TestStep.CutLink
+                or TestStep.Isolate) when step.Node == self =>
                 Do(step.Kind, TestSteps.VictimsOf(input.Cib, step), _ => Enter(procedure, TestState.Verify)),
             _ => null,
         };

@@ -51,7 +51,8 @@ internal static class TestChecks
         var step = state.Step;
 
         // A node that is to be fenced may restart its daemon, and the result of the fencing then explains more.
-        var isPlanned = step.Kind == TestStep.RestartDaemon ? state.Procedure.Phase != TestState.Watch
+        var isPlanned = step.Kind is TestStep.RestartDaemon or TestStep.Isolate
+            ? state.Procedure.Phase != TestState.Watch
             : cib.Status.Fencing.Any(one => one.Id == TestFencing.IdOf(state.StepId, step.Devices));
         return (
             from node in state.Nodes

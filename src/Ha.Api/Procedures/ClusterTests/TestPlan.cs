@@ -61,8 +61,10 @@ internal static class TestPlan
             var placed = services.FindAll(id => HolderOf(input, id).Length > 0);
             steps.AddRange(placed.SelectMany(id => StepsOfService(input, id, notTested)));
             steps.AddRange(nodes.Select(node => new TestStep(TestStep.RestartDaemon, node)));
-            var fencings = nodes.SelectMany(node => Fencings(input.Cib, node, notTested)).ToList();
+            var isUnfenced = UnfencedPair.IsOn(input.Cib.Configuration);
+            var fencings = nodes.SelectMany(node => isUnfenced ? [] : Fencings(input.Cib, node, notTested)).ToList();
             steps.AddRange(fencings);
+            steps.AddRange(isUnfenced ? Isolations(input, placed.FindAll(CanMove), options, notTested) : []);
             steps.AddRange(fencings.Count == 0 ? [] : Failovers(placed.FindAll(CanMove), options));
             notTested.AddRange(placed.Where(id => !CanMove(id))
                 .Select(id => $"the move and the failover of {id}, because no other node can run it."));
@@ -108,6 +110,19 @@ internal static class TestPlan
         .. services.Take(options.HangDaemon ? 1 : 0).Select(id => new TestStep(TestStep.HangDaemon, Resource: id)),
         .. services.Take(options.CutLink ? 1 : 0).Select(id => new TestStep(TestStep.CutLink, Resource: id)),
     ];
+
+    // Without fencing, a pair fails over when a host disappears from the network.
+    private static List<TestStep> Isolations(
+        HealthInput input, List<string> services, TestOptions options, List<string> notTested)
+    {
+        var cib = input.Cib;
+        var why = input.Plan.Resources.Any(one => !one.PromotedOn.IsEmpty)
+                ? "the promoted instance of an isolated node may not be replaced without fencing"
+            : !NodeVersions.AreEqual(cib.Status) ? "the nodes run different releases" : null;
+        notTested.AddRange(why is null ? [] : [$"the failover, because {why}."]);
+        notTested.AddRange(options.HangDaemon ? ["a hung daemon, because only fencing can end it."] : []);
+        return why is null ? services.ConvertAll(id => new TestStep(TestStep.Isolate, Resource: id)) : [];
+    }
 
     private static List<TestStep> Fencings(Cib cib, string node, List<string> notTested)
     {

@@ -132,7 +132,7 @@ internal static class TestRestoration
         {
             (TestRun.Passed, _) =>
                 [FailoverProof.AfterPass(cib, WithFollowers(tested), WithFollowers(failedOver), now)],
-            (TestRun.Failed, { ResetsHost: true }) =>
+            (TestRun.Failed, { ResetsHost: true } or { Kind: TestStep.Isolate }) =>
                 [FailoverProof.AfterFailure(cib, WithFollowers(TestPlan.ServicesOf(input, null)), now)],
             (TestRun.Failed, { Kind: TestStep.Move } move) =>
                 [FailoverProof.AfterFailure(cib, WithFollowers([move.Resource]), now)],

@@ -1,4 +1,5 @@
 using Ha.Actors.Fencing;
+using Ha.Actors.Replication;
 using Ha.Api.Views;
 using Ha.Health;
 using Ha.InformationBase.Model;
@@ -62,6 +63,9 @@ internal static class TestSteps
             _ => null,
         };
     }
+
+    /// <summary>Returns how long an isolated host stays away. Its new daemon stops the resources meanwhile.</summary>
+    public static TimeSpan IsolationOf(ReplicaView view) => (4 * view.DetectionTime) + TimeSpan.FromSeconds(30);
 
     public static ProcedureStep AfterWatch(TestState state) => state.Step.Kind == TestStep.Fence
         ? new(state.Procedure.With(Drained, state.Step.Node) with { Phase = Drain }) : Enter(state, Act);
@@ -165,7 +169,7 @@ internal static class TestSteps
                 input.Cib, MoveOf(step.Resource, step.Node, input.Now), input.Now) is { } why ? $"{why}." : null,
             TestStep.Kill when MonitorsOf(input.Cib, step.Resource).Any(EscalatesFailure) =>
                 "Its monitor's on-fail asks for more than a restart.",
-            TestStep.Failover when state.Procedure.Words(FailedOver).Contains(step.Resource) =>
+            TestStep.Failover or TestStep.Isolate when state.Procedure.Words(FailedOver).Contains(step.Resource) =>
                 "It has failed over in an earlier step.",
             TestStep.Failover or TestStep.HangDaemon or TestStep.CutLink when !isProved =>
                 $"The fencing of {step.Node} has not been tested.",
@@ -211,6 +215,7 @@ internal static class TestSteps
         {
             TestStep.Move => AwaitMove(input, state),
             TestStep.Kill => AwaitRecovery(input, state),
+            TestStep.Isolate => AwaitTakeover(input, state),
             TestStep.Fence or TestStep.Failover => AwaitFencing(input, state),
             TestStep.RestartDaemon => DaemonOf(cib, step.Node).Length > 0 && !state.HasSameDaemon(cib, step.Node)
                 ? Enter(state, Recover) : null,
@@ -289,13 +294,32 @@ internal static class TestSteps
         };
     }
 
+    private static ProcedureStep? AwaitTakeover(HealthInput input, TestState state)
+    {
+        var step = state.Step;
+        if (input.View.AssumedOff?.Node == step.Node)
+        {
+            return TestPlan.HolderOf(input, step.Resource) == input.View.Self ? new(AfterFailover(state)) : null;
+        }
+
+        return DaemonOf(input.Cib, step.Node).Length > 0 && !state.HasSameDaemon(input.Cib, step.Node)
+            ? state.Fail($"{step.Resource} did not fail over while {step.Node} was cut off. Run 'journalctl -u ha' on the other node to see why.")
+            : null;
+    }
+
+    private static Procedure AfterFailover(TestState state)
+    {
+        var procedure = state.Procedure;
+        var failedOver = procedure.Words(Services).Where(id => procedure.Value(Holder + id) == state.Step.Node);
+        return procedure.With(FailedOver, procedure.Words(FailedOver).Union(failedOver)) with { Phase = Recover };
+    }
+
     private static ProcedureStep AfterReboot(TestState state, CibChange[] proof)
     {
         var (procedure, node) = (state.Procedure, state.Step.Node);
-        var failedOver = procedure.Words(Services).Where(id => procedure.Value(Holder + id) == node);
         return state.Step.Kind == TestStep.Fence
             ? new(procedure.With(Drained) with { Phase = Recover }, [Standby(node, isOn: false), .. proof])
-            : new(procedure.With(FailedOver, procedure.Words(FailedOver).Union(failedOver)) with { Phase = Recover });
+            : new(AfterFailover(state));
     }
 
     private static ProcedureStep? AwaitHealth(HealthInput input, TestState state)

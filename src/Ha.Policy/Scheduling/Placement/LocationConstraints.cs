@@ -21,6 +21,9 @@ internal static class LocationConstraints
     /// <summary>The ID prefix of the generated bans from nodes that are not ready.</summary>
     public const string NotReadyPrefix = "not-ready:";
 
+    /// <summary>The ID prefix of the generated bans of the addresses that an unreachable peer answers for.</summary>
+    public const string HeldByPeerPrefix = "held-by-peer:";
+
     public static void Unpack(PolicyRun run, LocationConstraint location)
     {
         if (location.Resource is { } id)
@@ -250,6 +253,8 @@ internal static class LocationConstraints
                 $"{location.Resource.Id} kept failing soon after starting on {node.Name}, so it is banned there as flapping (see flapping-window; run 'ha cleanup {location.Resource.Id}' to lift the ban)",
             Cause.NotReady => $"{node.Name} is not ready for {location.Resource.Id}, or has only just become ready",
             Cause.Move => $"a move {(score < 0 ? "away from" : "to")} {node.Name} was requested",
+            _ when location.Id.StartsWith(HeldByPeerPrefix, StringComparison.Ordinal) =>
+                $"the unreachable peer of {node.Name} answers for this address",
             _ => $"location constraint {location.Id}{LeftoverNote(location.Id)} {effect}",
         };
     }
