@@ -11,7 +11,6 @@ namespace Ha.Simulation.Tests;
 public sealed class AvailabilityTests
 {
     private const int GateSeeds = 100;
-    private const int FencedTwice = 525;
 
     // One seed in this many adds, removes and replaces nodes.
     private const int MembershipInterval = 20;
@@ -21,13 +20,7 @@ public sealed class AvailabilityTests
 
     [Fact, Trait("Tier", "full/sim")]
     public void Ordinary_incidents_affect_only_their_own_node_in_many_seeds() =>
-        Assert.Equal([$"sim incident {FencedTwice}: {Run(FencedTwice, lines: 0)}"], Problems(GateSeeds, 2000 - GateSeeds));
-
-    // An expected failure. With corosync, a paused host returns to the ring 3 ms before its fence agent succeeds. That
-    // success is not kept as a late hit, so the host is fenced again. Remove the seed from both tests when it is fixed.
-    [Fact]
-    public void A_host_that_rejoins_as_its_fencing_ends_is_still_fenced_twice() =>
-        Assert.Contains("S40: n2 fences n1 unnecessarily", Run(FencedTwice, lines: 0), StringComparison.Ordinal);
+        Assert.Empty(Problems(GateSeeds, 2000 - GateSeeds));
 
     [Theory]
     [InlineData(53)] // The watchdog reset a node before the executor had to stop its resources.

@@ -129,6 +129,25 @@ public sealed class ClusterTestTests
         Assert.Equal([true, true], FailoverProof.AllOf(scene.Cib.Configuration).Values.Select(one => one.HasFailed));
     }
 
+    [Fact]
+    public void A_device_that_has_reset_another_node_is_not_used_until_its_cleanup()
+    {
+        using var scene = Started(3, TwoLevels + "\nfencing-levels.n3 = [[bmc]]");
+        scene.Cluster.DeviceFaults =
+            call => new FencingFaults { Controls = call is { DeviceId: "bmc", Target: "n1" } ? "n2" : "" };
+        Assert.Equal(TestRun.Failed, RunToEnd(scene, new TestOptions(Only: "mail")).Verdict);
+        bool IsReported() => Status(scene).Conditions!.Any(one => one.Code == "fence-device-wrong");
+        scene.Stays(() => true, seconds: 400);
+        Assert.True(IsReported());
+
+        var boots = scene.Cluster["n2"].Truth.Boots;
+        scene.Cluster.Pause("n1", TimeSpan.FromHours(1), withEngine: true);
+        scene.Until(() => scene.Cluster["n1"].Truth.Boots == 2 && scene.Cluster["n1"].View is { IsActive: true });
+        Assert.Equal(boots, scene.Cluster["n2"].Truth.Boots);
+        scene.Commit(new CibChange.Cleanup("bmc", null, ""));
+        scene.Until(() => !IsReported(), seconds: 10);
+    }
+
     [Theory]
     [InlineData(3, "The fencing of n1 has reset n2")]
     [InlineData(60, "The fencing of n1 has reset n2. Every host was reset (n1, n2), so all services were down for up")]

@@ -125,7 +125,9 @@ public sealed class PowerStatusTests
         scene.Stays(() => Switched("n2").Count == 0, seconds: 7);
         Assert.Equal(3, _calls.Count(call => call is { Action: "status", Target: "n2" }));
         scene.Until(() => scene.Cluster["n2"].Truth.Boots == 2);
-        Assert.Equal(["reboot"], Switched("n2"));
+
+        // This pair has no gateway, and so no evidence that it would be left to switch its peer on.
+        Assert.Equal(nodes == 2 ? ["reboot"] : ["off", "on"], Switched("n2"));
     }
 
     [Fact]
@@ -275,7 +277,7 @@ public sealed class PowerStatusTests
         using var scene = Started(nodes, "n2");
         Devices(scene, _ => new FencingFaults { Delay = TimeSpan.FromSeconds(40) });
         scene.Cluster.Network.Split([.. scene.Cluster.Hosts.Select(host => host.Name == "n2" ? 1 : 0)]);
-        scene.Until(() => _calls.Exists(call => call.Action == "reboot"));
+        scene.Until(() => _calls.Exists(call => call.Action is "reboot" or "off"));
         scene.Stays(() => true, seconds: 5);
         scene.Cluster.Network.Split([.. scene.Cluster.Hosts.Select(_ => 0)]);
         scene.Stays(() => scene.Cluster.Hosts.All(host => host.Truth is { Boots: 1, IsPowered: true }), seconds: 120);

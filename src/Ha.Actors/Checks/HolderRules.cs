@@ -40,7 +40,7 @@ internal static class HolderRules
     public static IEnumerable<(ServiceEndpoint Endpoint, ServiceRun Run)> ToObserve(Cib cib, string self) =>
         RunsOn(cib, self).Where(one => RemoteChecks.FailuresOf(cib, one.Endpoint, one.Run).Count > 0
             || RemoteChecks.HasLostCheckers(cib, one.Endpoint, one.Run)
-            || ClaimsOn(cib, self).Contains(one.Endpoint.Resource)
+            || ClaimsOn(cib, self).Contains(one.Endpoint.Key)
             || HolderFinding.Of(cib, one.Endpoint, one.Run) is { Verdict: HolderFinding.Duplicate });
 
     /// <summary>Returns the next finding about a run.</summary>

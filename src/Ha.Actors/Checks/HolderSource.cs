@@ -45,7 +45,7 @@ internal static class HolderSource
             .Where(one => !ProviderAddressRules.AppliesTo(view.Cib.Configuration, one.AddressResource))
             .Take(MaxObserved).ToList();
         var answers = await Task.WhenAll(own.Select(one => network.Claimants(one.Check.Address!, isUrgent: false)));
-        return string.Join(' ', own.Where((_, index) => !answers[index].IsEmpty).Select(endpoint => endpoint.Resource))
+        return string.Join(' ', own.Where((_, index) => !answers[index].IsEmpty).Select(endpoint => endpoint.Key))
             is [_, ..] names ? names : null;
     }
 
@@ -55,7 +55,7 @@ internal static class HolderSource
         {
             var evidence = index >= MaxObserved ? new HolderEvidence(new(), PassesOwnCheck: true, false)
                 : await Collect(network, probes, view.Cib, one.Endpoint, one.Run);
-            return new(one.Endpoint.Resource, HolderRules.Conclude(view.Cib, one.Endpoint, one.Run, evidence));
+            return new(one.Endpoint.Key, HolderRules.Conclude(view.Cib, one.Endpoint, one.Run, evidence));
         }
 
         var findings = await Task.WhenAll(HolderRules.ToObserve(view.Cib, view.Self).Select(Find));

@@ -107,7 +107,7 @@ public sealed class RemoteCheckActor(IActorRef replica, NodePorts ports) : Untyp
     {
         var now = Context.Now;
         Context.Run(
-            () => ports.Probes!.Check(watch.Id, watch.Endpoint.Check, isRemote: true),
+            () => ports.Probes!.Check(watch.Endpoint.Resource, watch.Endpoint.Check, isRemote: true),
             result => new Checked(watch, result, now),
             fault => new Checked(watch, new ProbeResult(fault.Message) { IsNotRun = true }, now));
     }
@@ -127,7 +127,7 @@ public sealed class RemoteCheckActor(IActorRef replica, NodePorts ports) : Untyp
 
     private sealed record Watch(ServiceEndpoint Endpoint, string Run)
     {
-        public string Id => Endpoint.Resource;
+        public string Id => Endpoint.Key;
     }
 
     private sealed record Checked(Watch Watch, ProbeResult Result, TimeSpan BeganAt);

@@ -72,10 +72,10 @@ internal static class RemoteCheckRules
             : wasMarked && !others.Contains(RemoteChecks.Unreachable);
     }
 
-    /// <summary>Returns what a director publishes about its own balancer: that it was reached before. The checking
-    /// nodes forget that when they restart.</summary>
+    /// <summary>Returns what a director publishes about its own balancer, or any node about an implied check of its
+    /// service: that it was reached before. The checking nodes forget that when they restart.</summary>
     public static RemoteResult? OfDirector(Cib cib, string self, ServiceEndpoint endpoint) =>
-        endpoint.IsBalancer && WasReached(cib, endpoint) && RemoteChecks.RunOf(cib, endpoint)?.Node == self
+        IsUnasked(endpoint) && WasReached(cib, endpoint) && RemoteChecks.RunOf(cib, endpoint)?.Node == self
             ? new("", RemoteChecks.NotVerified, Reached: endpoint.Target) : null;
 
     // A director that cannot forward still answers the connections that it gives to its own server.
@@ -89,8 +89,10 @@ internal static class RemoteCheckRules
     }
 
     private static bool ShouldReach(Cib cib, string self, ServiceEndpoint endpoint) =>
-        !Witnesses.Contains(cib.Configuration, self) && (!endpoint.IsBalancer || WasReached(cib, endpoint));
+        !Witnesses.Contains(cib.Configuration, self) && (!IsUnasked(endpoint) || WasReached(cib, endpoint));
+
+    private static bool IsUnasked(ServiceEndpoint endpoint) => endpoint.IsBalancer || endpoint.IsImplied;
 
     private static bool WasReached(Cib cib, ServiceEndpoint endpoint) => cib.Status.Nodes.Any(
-        node => RemoteChecks.Report.Of(node)?.GetValueOrDefault(endpoint.Resource)?.Reached == endpoint.Target);
+        node => RemoteChecks.Report.Of(node)?.GetValueOrDefault(endpoint.Key)?.Reached == endpoint.Target);
 }

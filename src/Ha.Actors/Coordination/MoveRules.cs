@@ -62,7 +62,7 @@ public static class MoveRules
         && ServiceSet.Of(cib.Configuration, move.ResourceId) is { IsClone: false } set ? set : null;
 
     private static IEnumerable<ServiceEndpoint> EndpointsOf(Cib cib, ServiceSet set) => set.Needs.Concat(set.Followed)
-        .Select(ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault).OfType<ServiceEndpoint>();
+        .SelectMany(id => ServiceEndpoint.Of(cib.Configuration, id));
 
     private static IEnumerable<HistoryEntry> StartsOn(NodeState node, ServiceSet set) => set.Members
         .SelectMany(one => node.HistoryOf(one.Id)?.Entries ?? [])

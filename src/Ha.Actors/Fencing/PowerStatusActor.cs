@@ -68,6 +68,9 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
                 }
 
                 UpdateRecords(changed.View, before?.Cib.Configuration);
+                changed.Changes.Where(one => changed.View.IsCoordinator && one.Refusal.Length == 0)
+                    .SelectMany(one => PowerStatusRules.RemovalsAfter(changed.View.Cib.Configuration, one.Change))
+                    .ToList().ForEach(Propose);
                 break;
             case PowerQuestion question:
                 _questions[question.Target] = (question, Sender);

@@ -229,7 +229,9 @@ public static class PowerStatusRules
     {
         if (record.Stored.Contains(asked.Device))
         {
-            return result is { Succeeded: true, IsOff: false } ? asked.Remove(configuration) : null;
+            return result is { Succeeded: true, IsOff: false }
+                && !WrongDevice.IsMiswired(configuration, asked.Device, asked.Target)
+                ? asked.Remove(configuration) : null;
         }
 
         return result.IsOff && record.Wrong.Contains(asked.Device) ? asked.Store() : null;
@@ -274,6 +276,13 @@ public static class PowerStatusRules
            where configuration.Nodes.All(node => node.Name != one.Target)
            select one.Remove(configuration),
     ];
+
+    /// <summary>Returns the changes with which the cleanup of a device clears what a test has found. New cables change
+    /// no setting.</summary>
+    public static IEnumerable<CibChange> RemovalsAfter(Configuration configuration, CibChange change) =>
+        from one in change is CibChange.Cleanup ? WrongDevice.AllOf(configuration) : []
+        where one.ResetsOther && one.Device == ((CibChange.Cleanup)change).ResourceId
+        select one.Remove(configuration);
 
     /// <summary>Returns the levels whose answer may end the wait for a silent node.</summary>
     public static ValueList<ValueList<Primitive>> TrustedLevels(PowerRecord record) =>

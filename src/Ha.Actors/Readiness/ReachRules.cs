@@ -37,7 +37,7 @@ internal static class ReachRules
     /// null.</summary>
     public static ResourceReadiness? OfFailingChecker(ReadinessInput input) => (
         from one in input.IsStopped ? ResultsFor(input.Cib, input.Primitive.Id) : []
-        let own = RemoteChecks.Report.Of(input.Node)?.GetValueOrDefault(one.Endpoint.Resource)
+        let own = RemoteChecks.Report.Of(input.Node)?.GetValueOrDefault(one.Endpoint.Key)
         where own is { FailsAlone: true } && own.Reached == one.Endpoint.Target
         select ResourceReadiness.NotReady($"its check of {one.Endpoint.Resource} fails, and another node's did not: {own.Reason}")
             with { FailsCheck = true }).FirstOrDefault();

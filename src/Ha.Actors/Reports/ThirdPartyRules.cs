@@ -91,7 +91,8 @@ internal static class ThirdPartyRules
     /// <summary>Returns where clients connect to a node. An address without a checked service has the port 0.</summary>
     public static IEnumerable<IPEndPoint> ServicesOn(Cib cib, string self)
     {
-        var endpoints = ServiceEndpoint.AllOf(cib.Configuration).Values.Where(one => one.IsRemote).ToList();
+        var endpoints = ServiceEndpoint.AllOf(cib.Configuration).Values
+            .Where(one => one is { IsRemote: true, IsImplied: false }).ToList();
         var withoutCheck =
             from set in ServiceSet.AllOf(cib.Configuration)
             where !set.IsClone

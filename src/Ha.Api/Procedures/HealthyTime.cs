@@ -20,9 +20,9 @@ internal static class HealthyTime
         && IsVerified(cib, [primitive]));
 
     /// <summary>True if no other node's check of one of the primitives is pending or failing.</summary>
-    public static bool IsVerified(Cib cib, IEnumerable<Primitive> primitives) => primitives.All(primitive =>
-        ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault(primitive.Id) is not { } endpoint
-        || RemoteChecks.Of(cib, endpoint).State is RemoteChecks.Verified or RemoteChecks.NotVerified);
+    public static bool IsVerified(Cib cib, IEnumerable<Primitive> primitives) =>
+        primitives.SelectMany(primitive => ServiceEndpoint.Of(cib.Configuration, primitive.Id))
+            .All(endpoint => RemoteChecks.Of(cib, endpoint).State is RemoteChecks.Verified or RemoteChecks.NotVerified);
 
     /// <summary>Describes a failure of one of the primitives since a Unix time, or returns null.</summary>
     /// <remarks>A database refuses a promotion in the ordinary course of a switchover.</remarks>

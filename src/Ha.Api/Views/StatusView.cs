@@ -20,6 +20,9 @@ namespace Ha.Api.Views;
 /// responding node has observed outside the log.</summary>
 internal static class StatusView
 {
+    private static readonly string[] s_worstFirst =
+        [RemoteChecks.Unreachable, RemoteChecks.Pending, RemoteChecks.NotVerified, RemoteChecks.Verified];
+
     public static StatusReply Of(ReplicaView view, Plan plan, long now, LocalFacts? local = null) =>
         Of(new HealthInput(view, plan, now, local ?? LocalFacts.None));
 
@@ -105,8 +108,9 @@ internal static class StatusView
     private static string? CheckOf(Cib cib, Primitive? primitive) => primitive switch
     {
         null => null,
-        _ when ServiceEndpoint.AllOf(cib.Configuration).GetValueOrDefault(primitive.Id) is { } endpoint =>
-            RemoteChecks.Of(cib, endpoint).State,
+        _ when ServiceEndpoint.Of(cib.Configuration, primitive.Id).ToList() is [var first, ..] endpoints =>
+            endpoints.Select(one => RemoteChecks.Of(cib, one).State).MinBy(state => Array.IndexOf(s_worstFirst, state))
+                is var worst && first.IsImplied && worst == RemoteChecks.NotVerified ? null : worst,
         _ when CheckAttributes.Of(cib.Configuration).ContainsKey(primitive.Id) => RemoteChecks.NotVerified,
         { Agent: { Class: "ha", Type: "balancer" } } => RemoteChecks.NotVerified,
         { Agent.Class: "systemd" or "service" or "lsb" } => "none",

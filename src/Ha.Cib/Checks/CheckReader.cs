@@ -14,7 +14,7 @@ internal static class CheckReader
     private static readonly TimeSpan s_day = TimeSpan.FromDays(1);
 
     // A restart costs more than taking a server out, so a resource may stall for about as long as its host may.
-    private static readonly ServiceCheck s_ofResource = new()
+    public static readonly ServiceCheck ResourceDefaults = new()
     {
         Interval = TimeSpan.FromSeconds(2), Timeout = TimeSpan.FromSeconds(3), Rise = 1, Fall = 3,
     };
@@ -22,7 +22,7 @@ internal static class CheckReader
     public static ServiceCheck? OfResource(FileScope scope)
     {
         var errors = scope.Diagnostics.ErrorCount;
-        var check = Read(scope, s_ofResource);
+        var check = Read(scope, ResourceDefaults);
         if (check is { Http: { } http })
         {
             var tolerant = http with { Statuses = HttpProbe.SuccessfulOrRedirected, DoubtsClientErrors = true };

@@ -31,6 +31,6 @@ public sealed record HolderFinding(string Run, string Verdict, string Mac = "", 
 
     /// <summary>Returns the finding about a run, or null if there is none.</summary>
     public static HolderFinding? Of(Cib cib, ServiceEndpoint endpoint, ServiceRun? run) =>
-        run is not null && Report.Of(cib.Status.Find(run.Node))?.GetValueOrDefault(endpoint.Resource) is { } finding
+        run is not null && Report.Of(cib.Status.Find(run.Node))?.GetValueOrDefault(endpoint.Key) is { } finding
         && finding.Run == run.Id ? finding : null;
 }

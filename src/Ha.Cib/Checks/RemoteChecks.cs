@@ -70,7 +70,7 @@ public static class RemoteChecks
     /// service.</summary>
     public static IEnumerable<NodeState> CheckersOf(Cib cib, ServiceEndpoint endpoint, ServiceRun run) =>
         cib.Status.Nodes.Where(node => node is { IsMember: true, IsProcessUp: true } && node.Name != run.Node
-                && !IsCutOff(cib, node)
+                && !IsCutOff(cib, node) && (!endpoint.IsImplied || KnowsImpliedChecks(node))
                 && ResourceReadiness.Of(node, endpoint.AddressResource)
                     is { IsFromLastRun: true } or { FailsCheck: true } or { IsNotReady: false, IsChanging: false })
             .OrderBy(node => node.Name, StringComparer.Ordinal).Take(MaxCheckers);
@@ -79,7 +79,7 @@ public static class RemoteChecks
     public static IEnumerable<(string Node, RemoteResult? Result)> ResultsOf(
         Cib cib, ServiceEndpoint endpoint, ServiceRun run) =>
         from node in CheckersOf(cib, endpoint, run)
-        let result = Report.Of(node)?.GetValueOrDefault(endpoint.Resource)
+        let result = Report.Of(node)?.GetValueOrDefault(endpoint.Key)
         select (node.Name, result?.Run == run.Id ? result : null);
 
     /// <summary>Returns the failed checks of a run, or none if some node reaches the service.</summary>
@@ -140,6 +140,9 @@ public static class RemoteChecks
         return precedence.SelectMany(state => results.Where(result => result.Item1 == state))
             .FirstOrDefault((NotVerified, ""));
     }
+
+    // Release 1.1 does not run them, and reports no subnets. Remove this in 1.3.
+    private static bool KnowsImpliedChecks(NodeState node) => ThirdPartyReport.Of(node) is { Subnets: not null };
 
     private static bool IsCutOff(Cib cib, NodeState node) =>
         ThirdPartyReport.Of(node) is { Answers: false } report && ThirdPartyReport.ReachedBy(cib, report).Any();

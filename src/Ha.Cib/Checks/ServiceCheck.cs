@@ -37,6 +37,9 @@ public sealed record ServiceCheck
     /// <summary>The number of consecutive failures after which a server is out.</summary>
     public int Fall { get; init; } = 2;
 
+    /// <summary>True to reset the connection before its handshake ends, so that the server does not see it.</summary>
+    public bool IsHalfOpen { get; init; }
+
     /// <summary>True if other nodes also try the service through its virtual IP.</summary>
     public bool IsRemote { get; init; } = true;
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Ha.InformationBase.Keys;
 using Ha.InformationBase.Model;
 
@@ -12,6 +13,10 @@ namespace Ha.InformationBase.Records;
 /// given no wrong answer yet, and could not prove itself while its target is down. Empty stands for any.</param>
 public sealed record WrongDevice(string Device, string Target, string Outlet = "") : OptionRecord<WrongDevice>
 {
+    /// <summary>True if a test has shown that it resets another node. Its answer "on" then proves nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ResetsOther { get; init; }
+
     // A new password or timeout corrects nothing.
     private static readonly string[] s_addressParameters = ["ip", "ipaddr", "ipport", "plug", "port", "uuid", "target"];
 
@@ -26,7 +31,13 @@ public sealed record WrongDevice(string Device, string Target, string Outlet = "
 
     /// <summary>True unless the device has been pointed at another machine since.</summary>
     public bool HasSameOutlet(Configuration configuration) => Outlet.Length == 0
-        || DeviceTargets.Enabled(configuration).All(device => device.Id != Device || Of(device, Target) == this);
+        || DeviceTargets.Enabled(configuration)
+            .All(device => device.Id != Device || Of(device, Target).Outlet == Outlet);
+
+    /// <summary>True if a test has shown that a device resets another node than this one.</summary>
+    public static bool IsMiswired(Configuration configuration, string device, string target) =>
+        AllOf(configuration).Any(one =>
+            one.ResetsOther && (one.Device, one.Target) == (device, target) && one.HasSameOutlet(configuration));
 
     /// <summary>Returns the IDs of the devices that are wrong about a node.</summary>
     public static ValueList<string> About(Configuration configuration, string target) =>

@@ -120,6 +120,13 @@ internal static class FencingConditions
         var effect = FencingDevices.Attempts(configuration, target).IsEmpty
             ? $"No other device can fence {target}. If it fails, no resource fails over until you confirm that it is powered off."
             : $"The cluster fences {target} with its other devices.";
+        if (record.ResetsOther)
+        {
+            return Wrong.Of(
+                device, $"The fence device {device} reset another node when it was to fence {target}, so it is not used for {target}. {effect}",
+                $"Correct the device's address or plug for each node. If you change only cables, run 'ha cleanup {device}'. Then repeat 'ha test cluster'.");
+        }
+
         return Wrong.Of(
             device, $"The fence device {device} reported {target} as powered off while it was running, so its answer is not accepted. {effect}",
             $"Correct the device's address or its plug for {target}, then run 'ha fence test'.");

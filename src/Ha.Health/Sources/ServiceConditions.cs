@@ -47,11 +47,9 @@ internal static class ServiceConditions
 
     public static IEnumerable<Condition> Of(HealthInput input) => !input.View.IsActive ? [] :
     [
-        .. Unreached(input.Cib),
-        .. NotReachedYet(input.Cib),
-        .. NoLongerChecked(input.Cib),
-        .. Unconfirmed(input.Cib),
-        .. Conflicts(input.Cib),
+        // A service may have several addresses, and an address several services.
+        .. Unreached(input.Cib).Concat(NotReachedYet(input.Cib)).Concat(NoLongerChecked(input.Cib))
+            .Concat(Unconfirmed(input.Cib)).Concat(Conflicts(input.Cib)).DistinctBy(one => one.Key),
         .. input.Targets.Values.DistinctBy(one => one.Set).SelectMany(one => OfTargets(input.Cib, one)),
         .. Copies(input.Cib),
         .. input.Targets.Values.DistinctBy(one => one.Set).SelectMany(one => LeftBehind(input.Cib, one)),
@@ -67,9 +65,16 @@ internal static class ServiceConditions
         select (conflict is null
             ? Unreachable.Of(
                 endpoint.Resource, text,
-                $"Check the firewalls and routes for {endpoint.Target}. If only clients may connect there, set check.remote = false.")
+                $"Check the firewalls and routes for {endpoint.Target}.{AdviceToOmit(endpoint)}")
             : Unreachable.Of(endpoint.Resource, $"{text} {conflict.Text}", conflict.Next) with { Trigger = conflict.Key })
             .CausedBy(ResourceConditions.Down.KeyOf(endpoint.AddressResource));
+
+    private static string AdviceToOmit(ServiceEndpoint endpoint) => endpoint switch
+    {
+        { IsImplied: false } => " If only clients may connect there, set check.remote = false.",
+        { Check.IsHalfOpen: false } => " If the service no longer uses that address, set check.address to the one that it uses.",
+        _ => "",
+    };
 
     // A failed check that another node or the service's own node does not confirm.
     private static IEnumerable<Condition> Unconfirmed(Cib cib) =>

@@ -19,7 +19,7 @@ internal static class CheckProbe
     {
         if (check.Command.IsEmpty)
         {
-            return NetworkProbe.Run(target, check.Http, check.Timeout, cancel);
+            return NetworkProbe.Run(target, check.Http, check.Timeout, cancel, check.IsHalfOpen);
         }
 
         var environment = new Dictionary<string, string>(NotifyEnvironment.Minimal.Concat(variables))
@@ -39,7 +39,7 @@ internal static class CheckProbe
             return new("this host has the address itself, or has no route to it") { IsNotRun = true };
         }
 
-        var result = await NetworkProbe.Run(target, check.Http, check.Timeout, CancellationToken.None);
+        var result = await NetworkProbe.Run(target, check.Http, check.Timeout, default, check.IsHalfOpen);
         return result.IsUnreachable && await IsCutOff(source, target.Address)
             ? new("this host does not reach its own router either") { IsNotRun = true } : result;
     }

@@ -51,7 +51,7 @@ internal static class NetworkProbe
     /// <summary>Connects to the target and, if <paramref name="http"/> is set, sends a GET request.</summary>
     /// <exception cref="OperationCanceledException"><paramref name="cancel"/> was canceled.</exception>
     public static async Task<ProbeResult> Run(
-        IPEndPoint target, HttpProbe? http, TimeSpan timeout, CancellationToken cancel)
+        IPEndPoint target, HttpProbe? http, TimeSpan timeout, CancellationToken cancel, bool isHalfOpen = false)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
@@ -59,6 +59,14 @@ internal static class NetworkProbe
         try
         {
             using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            if (isHalfOpen)
+            {
+                // Linux then holds the handshake's last packet back for 200 ms, and closing sends a reset instead.
+                const int tcp = 6, deferAccept = 9;
+                socket.SetRawSocketOption(tcp, deferAccept, BitConverter.GetBytes(1));
+                socket.LingerState = new LingerOption(enable: true, seconds: 0);
+            }
+
             await socket.ConnectAsync(target, limit.Token);
             isConnected = true;
             return http is null ? ProbeResult.Passed : await Get(socket, target, http, limit.Token);

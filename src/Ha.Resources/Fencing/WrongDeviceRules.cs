@@ -12,7 +12,8 @@ public sealed record FencingAttempt(ValueList<Primitive> Devices, ValueList<Prim
 /// <remarks>
 /// <para>A level with a <see cref="WrongDevice"/> does not count. That includes a level with two power supplies, where
 /// an outlet that is switched off looks the same as the outlet of another host. Such a level is tried last, and only if
-/// the device then reports the node as on, as it does after a repair.</para>
+/// the device then reports the node as on, as it does after a repair. A level that has reset another node is not
+/// tried at all.</para>
 /// <para>A device for a single hypervisor rightly reports "off" for a guest that runs on another one. A level that has
 /// the other hypervisor too therefore still counts. With one level for each hypervisor, the guest may have moved since
 /// the devices were last asked, so the fencing first looks for the hypervisor that runs it.</para>
@@ -49,7 +50,8 @@ public static class WrongDeviceRules
     public static ValueList<FencingAttempt> AttemptsFor(Configuration configuration, string target)
     {
         var wrong = WrongDevice.About(configuration, target);
-        var levels = FencingDevices.ConfiguredAttempts(configuration, target);
+        var levels = FencingDevices.ConfiguredAttempts(configuration, target).Where(level =>
+            wrong.IsEmpty || !level.Any(device => WrongDevice.IsMiswired(configuration, device.Id, target))).ToList();
         var searched = levels.Where(level => level.Count(IsHypervisor) == 1).ToList() is [_, _, ..] several
             ? several : [];
         List<FencingAttempt> attempts = [], last = [];

@@ -42,7 +42,7 @@ internal static class AddressClaims
 
             if (others.Count > 0 && defends)
             {
-                Announce(address, nic);
+                Announce(address);
             }
 
             return [.. others.Select(TextOf).Order(StringComparer.Ordinal)];
@@ -53,10 +53,12 @@ internal static class AddressClaims
         }
     }
 
-    /// <summary>Announces an address, if the interface has it.</summary>
-    public static void Announce(IPAddress address, NetworkInterface? nic)
+    /// <summary>Announces an address, if this host has it now.</summary>
+    public static void Announce(IPAddress address)
     {
-        if (nic is null || !AddressesOf(nic).Contains(address)
+        // An interface object is a snapshot, and the address may have moved since an earlier one.
+        var nic = NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(one => AddressesOf(one).Contains(address));
+        if (nic is not { NetworkInterfaceType: not NetworkInterfaceType.Loopback }
             || PacketSockets.EthernetOf(nic, address) is not var (device, mac))
         {
             return;

@@ -129,7 +129,7 @@ public sealed class HostNetwork(Func<IReadOnlyCollection<IPAddress>> clusterAddr
         Task.Run(() => AddressClaims.Of(address, InterfaceOf(address), isUrgent, defends: false));
 
     /// <inheritdoc/>
-    public Task Announce(IPAddress address) => Task.Run(() => AddressClaims.Announce(address, InterfaceOf(address)));
+    public Task Announce(IPAddress address) => Task.Run(() => AddressClaims.Announce(address));
 
     /// <inheritdoc/>
     public async Task<bool> IsFiltered(string address, int port) => AddressText.ParseWithZone(address) is { } host

@@ -7,7 +7,7 @@ install_agent() {
 #!/bin/bash
 input=$(cat)
 case $(cat /root/fault 2> /dev/null):$input in
-  slow:*action=reboot*) /usr/sbin/fence_lab <<< "$input" && sleep 2; exit ;;
+  slow:*action=reboot* | slow:*action=off*) /usr/sbin/fence_lab <<< "$input" && sleep 2; exit ;;
   pretend:*action=reboot*) exit 0 ;;
   password:*device=second*action=status*) echo 'ERROR: Unable to connect/login to fencing device' >&2; exit 1 ;;
   swap:*) input=$(sed 's/^port=n1/port=was-n1/; s/^port=n2/port=n1/; s/^port=was-n1/port=n2/' <<< "$input") ;;

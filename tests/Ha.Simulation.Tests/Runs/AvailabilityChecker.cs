@@ -36,7 +36,7 @@ internal sealed class AvailabilityChecker(SimulatedCluster cluster, string fenci
         {
             Violate("S40", $"{by.Name} fences {request.Target} unnecessarily");
         }
-        else if (request.Action != fencingAction
+        else if ((request.IsForReboot ? "reboot" : request.Action) != fencingAction
             && (request.Action != "off" || Cluster[request.Target].Truth.IsPowered))
         {
             Violate("S40", $"{request.Target} is fenced with {request.Action}, but fencing-action is {fencingAction}");

@@ -20,7 +20,7 @@ internal static class CanceledJobs
             return;
         }
 
-        UnfinishedReboots.Complete(step, job, wasCanceled: true);
+        UnfinishedReboots.Complete(step, job, wasCanceled: true, hasSucceeded: false);
         if (step[job.Target].Agent is not null)
         {
             step[job.Target] = step[job.Target] with { Agent = new RunningAgent.OfCanceledJob(job) };
@@ -130,6 +130,8 @@ internal static class CanceledJobs
             step[job.Target] = step[job.Target] with { LateHit = new LateHit(job, device, until, step.View.LogEpoch) };
         }
 
+        // The target was running when the job was canceled, and its loss will cause no further fencing.
+        UnfinishedReboots.Complete(step, job, wasCanceled: true, hasSucceeded: true);
         ReportImminent(step, job, TimeSpan.Zero, result.At, device);
         if (job.IsForEpoch)
         {

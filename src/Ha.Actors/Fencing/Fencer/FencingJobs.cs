@@ -120,7 +120,7 @@ internal static class FencingJobs
                 step.Warn($"Fencing of {job.Target} succeeded using {succeeded.Devices}.");
                 End(step, job, FencingState.Succeeded, succeeded.Devices, "");
                 PowerOffTimes.OnSucceeded(step, job);
-                UnfinishedReboots.Complete(step, job, wasCanceled: false);
+                UnfinishedReboots.Complete(step, job, wasCanceled: false, hasSucceeded: true);
                 break;
             case FencingNext.Failed failed:
                 step.Warn($"Fencing of {job.Target} failed: {failed.Error}");

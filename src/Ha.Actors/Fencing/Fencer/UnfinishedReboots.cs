@@ -15,9 +15,13 @@ internal static class UnfinishedReboots
     // The recovery goes first, and a power supply should be off for a moment.
     private static readonly TimeSpan s_offTime = TimeSpan.FromSeconds(1);
 
-    public static void Complete(FencerStep step, FencingJob job, bool wasCanceled)
+    /// <param name="step">The step.</param>
+    /// <param name="job">The job that has ended.</param>
+    /// <param name="wasCanceled">True if the target may have rejoined.</param>
+    /// <param name="hasSucceeded">False if the result of the current agent is unknown.</param>
+    public static void Complete(FencerStep step, FencingJob job, bool wasCanceled, bool hasSucceeded)
     {
-        var devices = FencingMachine.LeftOff(job.Progress, isFinished: !wasCanceled);
+        var devices = FencingMachine.LeftOff(job.Progress, isFinished: hasSucceeded);
         if (job.Record.Action != "reboot" || devices.IsEmpty)
         {
             return;

@@ -41,8 +41,7 @@ internal static class TestChecks
 
     /// <summary>Returns something that the step should not have caused, or null.</summary>
     public static string? Surprise(HealthInput input, TestState state) =>
-        WrongLoss(input.Cib, state) ?? StartAtBoot(input.Cib, state) ?? Interference(input, state)
-        ?? ServiceFailure(input, state);
+        StartAtBoot(input.Cib, state) ?? Interference(input, state) ?? ServiceFailure(input, state);
 
     /// <summary>Names a daemon that has restarted although the step does not restart it, or returns null. What that
     /// daemon was doing for the step has ended with it.</summary>
@@ -121,9 +120,9 @@ internal static class TestChecks
             : $"This step should not have reset {names}.{extent} Run 'ha fence history', and 'journalctl -b -1' there.";
     }
 
-    // The step must not wait for another host to return, because its fencing request and its drain keep the target
-    // from taking over.
-    private static string? WrongLoss(Cib cib, TestState state) => (
+    /// <summary>Names a host that the fencing has hit instead of its target, or returns null. The step must not wait
+    /// for its return, because the request and the drain keep the target from taking over.</summary>
+    public static string? WrongLoss(Cib cib, TestState state) => (
         from node in state.Nodes
         where state is { Step.Kind: TestStep.Fence or TestStep.Failover, Procedure.Phase: TestState.Verify }
         where node != state.Step.Node && cib.Status.Find(node) is { IsMember: false }

@@ -186,6 +186,7 @@ internal static class TestPlan
     {
         var members = services.SelectMany(id => WithFollowers(cib, id)).SelectMany(set => set.Members).ToList();
         return ServiceEndpoint.AllOf(cib.Configuration).Values
-            .Where(endpoint => endpoint.IsRemote && members.Exists(member => member.Id == endpoint.AddressResource));
+            .Where(endpoint => endpoint is { IsRemote: true, IsImplied: false }
+                && members.Exists(member => member.Id == endpoint.AddressResource));
     }
 }

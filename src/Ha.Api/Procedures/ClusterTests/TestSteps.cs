@@ -5,6 +5,7 @@ using Ha.Health;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.InformationBase.Records;
+using Ha.Resources.Fencing;
 using static Ha.Api.Procedures.ClusterTests.TestState;
 
 namespace Ha.Api.Procedures.ClusterTests;
@@ -32,12 +33,20 @@ internal static class TestSteps
         if (TestChecks.WrongReboot(input, state) is { } reboot)
         {
             var isComplete = state.Nodes.All(node => DaemonOf(input.Cib, node).Length > 0);
-            return state.Fail(reboot) with { AfterSeconds = isComplete ? 0 : HealthySeconds };
+            return state.Fail(reboot) with
+            {
+                AfterSeconds = isComplete ? 0 : HealthySeconds, Changes = Miswired(input.Cib, step),
+            };
         }
 
         if (TestChecks.UnplannedRestart(input.Cib, state) is { } restart)
         {
             return new TestState(procedure.With(IsInterrupted, "yes")).Fail(restart);
+        }
+
+        if (TestChecks.WrongLoss(input.Cib, state) is { } loss)
+        {
+            return state.Fail(loss) with { Changes = Miswired(input.Cib, step) };
         }
 
         if (TestChecks.Surprise(input, state) is { } surprise)
@@ -108,6 +117,14 @@ internal static class TestSteps
             Text = shown?.Exists(IsOfMember) is true ? "" : $"No client measured the outage of {member}.",
         };
     }
+
+    // Otherwise the next real fencing would reset the wrong host too.
+    private static CibChange[] Miswired(Cib cib, TestStep step) =>
+    [
+        .. from device in PowerSwitches.LevelsOf(cib.Configuration, step.Node, []).SelectMany(level => level).Distinct()
+           where step.Devices.Split('+').Contains(device.Id)
+           select (WrongDevice.Of(device, step.Node) with { ResetsOther = true }).Store(),
+    ];
 
     private static ProcedureStep Enter(TestState state, string phase, params CibChange[] changes) =>
         new(state.Procedure with { Phase = phase }, changes);
