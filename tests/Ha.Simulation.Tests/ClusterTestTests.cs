@@ -141,7 +141,7 @@ public sealed class ClusterTestTests
         Assert.True(IsReported());
 
         var boots = scene.Cluster["n2"].Truth.Boots;
-        scene.Cluster.Pause("n1", TimeSpan.FromHours(1), withEngine: true);
+        scene.Cluster.Pause("n1", TimeSpan.FromSeconds(15), withEngine: true);
         scene.Until(() => scene.Cluster["n1"].Truth.Boots == 2 && scene.Cluster["n1"].View is { IsActive: true });
         Assert.Equal(boots, scene.Cluster["n2"].Truth.Boots);
         scene.Commit(new CibChange.Cleanup("bmc", null, ""));
