@@ -11,6 +11,8 @@ from hosts.sitehosts import Site
 from hosts.system import run
 
 PASSWORD = "secret"
+# The agent keeps its defaults, but ipmi_sim lacks ipmitool's default cipher.
+PARAMETERS = {"username": "admin", "cipher": "3"}
 AUTHENTICATION = "none md2 md5 straight"
 LAN = """name "{host}"
 set_working_mc 0x20
@@ -43,13 +45,17 @@ def address_of(host: str) -> str:
     return f"10.89.0.10{host[1]}"
 
 
-def equip(site: Site) -> str:
-    """Starts the BMCs of a cluster, stores their password in it, and returns their options of 'ha init'."""
+def start_all(site: Site) -> None:
     for host in site.hosts:
         _start(host, STORE / site.prefix, site.client, site.switch.agent, site.cleanup)
+
+
+def equip(site: Site) -> str:
+    """Starts the BMCs of a cluster, stores their password in it, and returns their options of 'ha init'."""
+    start_all(site)
     site.shell("d1", "ha secret set fence", f"{PASSWORD}\n")
-    # The agent keeps its defaults, but ipmi_sim lacks ipmitool's default cipher.
-    parameters = ["username=admin", "cipher=3", *(f"{host}:ip={address_of(host)}" for host in site.hosts)]
+    parameters = [f"{name}={value}" for name, value in PARAMETERS.items()]
+    parameters += [f"{host}:ip={address_of(host)}" for host in site.hosts]
     return " ".join(f"--fence-param {parameter}" for parameter in parameters)
 
 

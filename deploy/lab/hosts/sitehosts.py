@@ -3,9 +3,9 @@
 from contextlib import ExitStack
 from typing import Any
 
-from labs import wait
+from labs import LabError, wait
 
-from hosts.debianhosts import CLIENT, DebianHosts
+from hosts.debianhosts import CLIENT, VIRTUAL_IP, DebianHosts
 from hosts.system import run
 
 POWER_SWITCH = "10.89.0.1"
@@ -43,6 +43,13 @@ class Site(DebianHosts):
         """Makes the client the hosts' gateway. A pair needs one to tell a hung host from its own isolation."""
         for host in self.hosts:
             self.shell(host, GATEWAY)
+
+    def serving(self) -> str:
+        """Returns the host that answers a client at the virtual IP, or an empty string."""
+        try:
+            return run(*self.client, "curl", "-sf", "--noproxy", "*", "-m", "1", f"http://{VIRTUAL_IP}/").strip()
+        except LabError:
+            return ""
 
     def last_event(self, host: str) -> int:
         return int(wait(f"the events of {host}", lambda: self.get(host, "events") or {})["last"])

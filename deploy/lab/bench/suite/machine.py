@@ -16,6 +16,7 @@ PACKAGES = {
     "redis": ("redis-server",),
     "mariadb": ("mariadb-server", "mariadb-backup"),
     "keepalived": ("keepalived",),
+    "pair": ("openipmi",),
     "random/ha": ("openipmi",),
 }
 

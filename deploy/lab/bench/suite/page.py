@@ -22,6 +22,7 @@ DATABASE_EVENTS = {"killed": "Server killed", **HOST_EVENTS}
 ROUTER_EVENTS = {"host": "Host lost", "daemon": "Daemon killed", "planned": "Planned move"}
 PACEMAKER = ("Pacemaker, defaults (both 8 s)", "ha", "pacemaker")
 SERVICE = (PACEMAKER, ("Pacemaker, both 2.2 s", "ha-2200", "pacemaker-1000"))
+PAIR = (("Pacemaker, defaults", "ha", "pacemaker"), ("Pacemaker, with a delay of 15 s", "ha", "pacemaker-15000"))
 POSTGRESQL = (("Patroni, defaults", "ha", "patroni"), ("Patroni, both 19 s", "ha-19000", "patroni-20000"), PACEMAKER)
 REDIS = (("Sentinel, defaults", "ha", "sentinel"), ("Sentinel, both 8 s", "ha", "sentinel-8000"), PACEMAKER)
 ROUTER = (("keepalived, defaults", "ha", "keepalived"), ("keepalived, both 100 ms", "ha-100", "keepalived-100"))
@@ -60,6 +61,7 @@ def render(results: Results) -> str:
         overlap=_overlap(results),
         host_failure=_comparison(results, "service", HOST_EVENTS, SERVICE),
         after_fencing=_comparison(results, "service", HOST_EVENTS, SERVICE[1:], "after_fencing_s"),
+        pair=_comparison(results, "pair", HOST_EVENTS, PAIR),
         service=_comparison(results, "service", SERVICE_EVENTS, SERVICE),
         postgresql=_comparison(results, "postgresql", DATABASE_EVENTS | {"move": "Switchover"}, POSTGRESQL),
         mariadb=_comparison(results, "mariadb", DATABASE_EVENTS, [PACEMAKER]),

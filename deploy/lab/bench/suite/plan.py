@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, replace
 
-SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "cost", "large", "random")
+SECTIONS = ("service", "pair", "postgresql", "redis", "mariadb", "vrrp", "cost", "large", "random")
 BASELINE_SECTIONS = ("service", "postgresql", "redis", "mariadb", "vrrp", "large")
 HOST_FAILURES = ("off", "hung")
 FAILURES = (*HOST_FAILURES, "killed")
@@ -58,6 +58,10 @@ SERIES = (
     Series("service", "pacemaker", EVENTS, 1000),
     Series("service", "pacemaker", HOST_FAILURES),
     Series("service", "pacemaker", ("killed", "move")),
+    Series("pair", "ha", HOST_FAILURES),
+    Series("pair", "pacemaker", HOST_FAILURES),
+    # For this section, the number is priority-fencing-delay.
+    Series("pair", "pacemaker", HOST_FAILURES, 15000),
     Series("postgresql", "ha", EVENTS),
     # Patroni renews its lease once in each loop, so a pause of ttl minus loop_wait never lets the lease expire.
     Series("postgresql", "ha", ("off", "killed", "move"), 19000),

@@ -15,6 +15,7 @@ from bench.suite.cost import CostTrial
 from bench.suite.database import DatabaseTrial
 from bench.suite.faults import FaultTrial
 from bench.suite.large import LargeTrial
+from bench.suite.pair import PairTrial
 from bench.suite.plan import Series
 from bench.suite.results import Cell, Settings
 from bench.suite.router import RouterTrial
@@ -23,6 +24,7 @@ from bench.suite.trial import Trial, repeat
 
 TRIALS: dict[str, Callable[[Series, Settings, str], Trial]] = {
     "service": ServiceTrial,
+    "pair": PairTrial,
     "postgresql": DatabaseTrial,
     "redis": DatabaseTrial,
     "mariadb": DatabaseTrial,

@@ -64,6 +64,10 @@ class Manager(ABC):
     def is_idle(self, site: Site, host: str) -> bool:
         """Returns whether the cluster has nothing left to do."""
 
+    def is_prepared(self, site: Site) -> bool:
+        """Returns whether the cluster has settled since the last failure."""
+        return all(self.state(site, host) == "HEALTHY" and self.is_idle(site, host) for host in site.hosts)
+
 
 # These stay for ten minutes after a split, and after three power cuts. The checkers double and fenced judge the events.
 REPORTS_OF_THE_PAST = {"ran-twice", "host-restarting"}
@@ -137,6 +141,12 @@ class IpmiHa(Ha):
     def fencing(self, site: Site) -> str:
         return bmc.equip(site)
 
+    def is_prepared(self, site: Site) -> bool:
+        """After a boot, the nodes need some seconds to test their link, and a standby would wait until then."""
+        hangs = site.view("d1").get("split", {}).get("hangs", [])
+        waits = {one["node"]: one["fencedAfterMs"] for one in hangs}
+        return super().is_prepared(site) and bool(waits) and waits.get(site.serving()) == min(waits.values())
+
 
 class UnfencedHa(Ha):
     """A pair with the option that 'ha init --fence none' offers, whose administrator accepts the risk."""
@@ -187,6 +197,7 @@ class PacemakerManager(Manager):
     """It runs only the web service."""
 
     notices_hangs = False
+    delay_s = 15
 
     def __init__(self, has_fencing: bool = True) -> None:
         self.has_fencing = has_fencing
@@ -205,9 +216,14 @@ class PacemakerManager(Manager):
             site.shell(host, "systemctl start --no-block pacemaker")
         wait("Pacemaker's election", lambda: self.state(site, "d1") == "HEALTHY", every=2, limit=LIMIT_S)
         pacemaker = Pacemaker(site)
-        pacemaker.set("crm_config", {"stonith-enabled": str(self.has_fencing).lower(), "priority-fencing-delay": "15s"})
+        options = {"stonith-enabled": str(self.has_fencing).lower(), "priority-fencing-delay": f"{self.delay_s}s"}
+        pacemaker.set("crm_config", options)
         pacemaker.set("rsc_defaults", DEFAULTS)
-        pacemaker.replace_resources(f'<group id="service">{virtual_ip(VIRTUAL_IP)}{APPLICATION}</group>')
+        self.add_resources(site, f'<group id="service">{virtual_ip(VIRTUAL_IP)}{APPLICATION}</group>')
+
+    def add_resources(self, site: Site, resources: str) -> None:
+        """Adds the fence devices too."""
+        Pacemaker(site).replace_resources(resources)
 
     def commands(self, service: Service) -> Commands:
         return Commands(
@@ -242,3 +258,24 @@ class PacemakerManager(Manager):
 
     def is_idle(self, site: Site, host: str) -> bool:
         return Pacemaker(site).is_idle(host)
+
+
+class IpmiPacemaker(PacemakerManager):
+    """The counterpart of IpmiHa, with the given priority-fencing-delay."""
+
+    has_bmcs = True
+
+    def __init__(self, delay_s: int) -> None:
+        super().__init__()
+        self.delay_s = delay_s
+
+    def install(self, site: Site) -> None:
+        site.add_gateway()
+        super().install(site)
+
+    def add_resources(self, site: Site, resources: str) -> None:
+        bmc.start_all(site)
+        for host in site.hosts:
+            own = {"ip": bmc.address_of(host), "password": bmc.PASSWORD, "lanplus": 1, "pcmk_host_list": host}
+            resources += primitive(f"bmc-{host}", "stonith:fence_ipmilan", params=bmc.PARAMETERS | own)
+        Pacemaker(site).replace("resources", resources)

@@ -6,15 +6,14 @@ import subprocess
 import threading
 
 from hosts.debianhosts import LIMIT_S, VIRTUAL_IP
+from hosts.sitehosts import Site
 from labs import HERE, LabError
-
-from scenarios.sitelab.cluster import Cluster
 
 
 class Client:
     """Requests the page every 5 ms, and notices if two hosts have the virtual IP at the same time."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Site) -> None:
         self.cluster, self.is_over = cluster, threading.Event()
         self.both: list[str] = []
         command = [*cluster.client, f"{HERE}/hosts/probe", str(3 * LIMIT_S), "--address", VIRTUAL_IP]

@@ -5,8 +5,7 @@ from contextlib import ExitStack
 from hosts import bmc
 from hosts.debianhosts import LIMIT_S, VIRTUAL_IP
 from hosts.sitehosts import Site
-from hosts.system import run
-from labs import LabError, wait
+from labs import wait
 
 
 class Cluster(Site):
@@ -26,13 +25,6 @@ class Cluster(Site):
         self.shell("d1", f"ha init service --unit nginx --address {VIRTUAL_IP} {fencing}")
         self.shell("d1", f"ha apply --wait={LIMIT_S}s")
         self.settled_active()
-
-    def serving(self) -> str:
-        """Returns the host that answers a client at the virtual IP, or an empty string."""
-        try:
-            return run(*self.client, "curl", "-sf", "--noproxy", "*", "-m", "1", f"http://{VIRTUAL_IP}/").strip()
-        except LabError:
-            return ""
 
     def settled_active(self) -> str:
         """Waits until every node reports a HEALTHY cluster with nothing to do, and returns the host that serves."""
