@@ -18,9 +18,10 @@ internal static class PowerOffCheck
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Returns the address at which only the target can answer this node, or null.</summary>
-    public static string? AddressOf(Cib cib, string self, string target) =>
+    public static string? AddressOf(Cib cib, string self, string target, Primitive device) =>
         ThirdPartyReport.Of(cib.Status.Find(self)) is { Subnets: { } ours } own
         && ThirdPartyReport.Of(cib.Status.Find(target)) is { Subnets: { } theirs } other
+        && !MayShareAddress(device, other.Own)
             ? other.Own.Except(own.Own).FirstOrDefault(text => AddressText.Parse(text) is { } address
                 && ours.Any(subnet => subnet.Contains(address) && theirs.Any(subnet.IsSame)))
             : null;
@@ -36,6 +37,12 @@ internal static class PowerOffCheck
         : Checked(
             network, request, address, network.AnswersAfter(address, TimeSpan.Zero),
             ports.FenceAgents.Run(request, cancel));
+
+    /// <summary>True if the device itself may answer at the host's address while the host is off, as Intel AMT
+    /// does.</summary>
+    internal static bool MayShareAddress(Primitive device, string[] ofHost) =>
+        device.Agent!.Type.StartsWith("fence_amt", StringComparison.Ordinal)
+        || device.Parameters.EffectiveValues().Values.Any(ofHost.Contains);
 
     private static async Task<FenceResult> Checked(
         IHostNetwork network, FenceRequest request, string address, Task<bool> first, Task<FenceResult> agent)

@@ -234,7 +234,7 @@ public sealed class PowerStatusActor(IActorRef replica, NodePorts ports) : Untyp
             NeedsPowerSwitch = true,
         };
         var isDecisive = !round.IsVerification && round.At + 1 == round.Levels[0].Count;
-        var address = isDecisive ? PowerOffCheck.AddressOf(_view!.Cib, _self, round.Target) : null;
+        var address = isDecisive ? PowerOffCheck.AddressOf(_view!.Cib, _self, round.Target, round.Device) : null;
         Context.Run(
             () => PowerOffCheck.Run(ports, request, address, ports.End),
             result => new Answered(round.Target, result),

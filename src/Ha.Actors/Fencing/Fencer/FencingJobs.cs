@@ -96,7 +96,7 @@ internal static class FencingJobs
         job = job with { Until = until, AgentBeganAt = step.Now };
         step[job.Target] = step[job.Target] with { Job = job, Agent = new RunningAgent.OfJob() };
         var address = FencingMachine.CutsPower(job.Progress)
-            ? PowerOffCheck.AddressOf(step.Cib, step.Self, job.Target) : null;
+            ? PowerOffCheck.AddressOf(step.Cib, step.Self, job.Target, device) : null;
         step.Effects.Add(new FencerEffect.RunAgent(new FenceRequest
         {
             DeviceId = device.Id,
