@@ -25,8 +25,8 @@ public sealed record ServiceEndpoint(string Resource, string AddressResource, Se
     /// <summary>Its name in the nodes' reports. That of a resource's first endpoint is the resource's ID.</summary>
     public string Key { get; init; } = Resource;
 
-    /// <summary>True for a service's further virtual IPs, and for a built-in database without a check. Nobody has asked
-    /// for such a check, so its failure counts only if it has passed before.</summary>
+    /// <summary>True for a service's further virtual IPs, and for a built-in database without a check. The file does
+    /// not configure such a check, so its failure counts only if it has passed before.</summary>
     public bool IsImplied { get; init; }
 
     /// <summary>True if other nodes run the check too.</summary>
