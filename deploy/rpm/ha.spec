@@ -39,6 +39,7 @@ cp -a %{tree}/. %{buildroot}/
 /usr/lib/systemd/system/*
 /usr/lib/systemd/system-generators/ha-engine
 /usr/lib/systemd/system-generators/ha-sbd
+/usr/lib/systemd/system-generators/ha-units
 /usr/share/bash-completion/completions/ha
 /usr/share/zsh/site-functions/_ha
 /usr/share/fish/vendor_completions.d/ha.fish

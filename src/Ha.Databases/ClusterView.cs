@@ -79,6 +79,9 @@ public sealed record ClusterView(
     /// <summary>True if a lost node is not fenced, and so may have committed later records by itself.</summary>
     public bool IsUnfenced { get; init; }
 
+    /// <summary>True if a Redis primary has accepted writes without a replica, and none has caught up since.</summary>
+    public bool HasWrittenAlone { get; init; }
+
     /// <summary>True if the record names this node as the primary.</summary>
     public bool IsLastPrimary => Record?.Primary == Self;
 

@@ -76,7 +76,7 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
         request.Action switch
         {
             OperationName.Start => await instance.Start(request.Timeout, cancel),
-            OperationName.Stop => await instance.Stop(request.Timeout),
+            OperationName.Stop => await instance.StopOrHandBack(request.Timeout),
             OperationName.Promote => await instance.Promote(request.Timeout, cancel),
             OperationName.Demote => await instance.Demote(request.Timeout),
             OperationName.Monitor => await instance.Monitor(request.Interval == TimeSpan.Zero, cancel),
@@ -145,6 +145,16 @@ internal abstract class DatabaseAgent<TSettings, TAdapter>(
 
     /// <inheritdoc/>
     public bool Kill(string resource) => Known(InstanceId.ResourceOf(resource))?.Kill() == true;
+
+    /// <inheritdoc/>
+    public Task<string[]> HandBack()
+    {
+        lock (_gate)
+        {
+            return Task.WhenAll(_instances.Values.Where(one => one.Adapter.Server.Facts.IsConfigured)
+                .Select(one => Task.Run(one.HandBack)));
+        }
+    }
 
     private DatabaseInstance? Known(string id)
     {

@@ -177,6 +177,10 @@ internal interface IDatabaseAdapter
     /// <summary>Stops the server.</summary>
     Task<StopOutcome> Stop(TimeSpan limit);
 
+    /// <summary>Undoes what would keep the server from working without the cluster, whether it runs or not. The last
+    /// primary then accepts writes by itself.</summary>
+    Task<string> HandBack(CancellationToken cancel) => Task.FromResult("");
+
     /// <summary>Called on a dedicated thread as soon as the server's main process has exited.</summary>
     void OnExit()
     {

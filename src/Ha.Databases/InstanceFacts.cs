@@ -227,6 +227,7 @@ internal sealed class InstanceFacts(IClusterFacts facts, string resource, string
                 .ToValueList(),
             Accepted = AcceptedLoss,
             IsUnfenced = BooleanText.IsTrue(facts.Option(UnfencedPair.Option)),
+            HasWrittenAlone = OptionOfPrimary(DatabaseNames.Connected) == DatabaseNames.NotConnected,
             MayBeOutdated = Option(DatabaseNames.Outdated) == record?.Serial.ToString(CultureInfo.InvariantCulture),
             Final = final is not null && final.Serial == record?.Serial ? final.Position : null,
             UncheckedAfter = UncheckedAfter,

@@ -112,7 +112,7 @@ public static class ReadinessRules
         var scores = record.SyncStandbys.Where(node => node != cluster.Self).Select(cluster.ScoreOf)
             .Where(score => score is > 0 or PromotionScoreRules.Excluded).ToList();
         return record.Needed == 0 ? "commits do not wait for a replica, so a failover can lose transactions"
-            : !scores.Exists(score => score > 0) ? NoSuccessor
+            : !scores.Exists(score => score > 0) || cluster.HasWrittenAlone ? NoSuccessor
             : scores.Count + record.Needed <= record.SyncStandbys.Count
                 ? "a failover is not possible yet, because the available replicas may lack acknowledged transactions. Make sure that all replicas run and replicate" : "";
     }

@@ -15,8 +15,7 @@ namespace Ha.Mariadb;
 internal sealed class MariadbAdapter : IDatabaseAdapter
 {
     private const string ForeignServerError =
-        "the running server was not started by the cluster, so the cluster restarts it (except in maintenance mode). If systemd started it, disable the units with 'systemctl disable "
-        + "--now mariadb.socket mariadb' (for MySQL, 'systemctl disable --now mysql')";
+        "the running server was not started by the cluster, so the cluster restarts it (except in maintenance mode)";
 
     // After a failed write to its binlog, the server sleeps for a minute, even if there is space again at once.
     private const string AwaitsSpaceSql =
@@ -380,6 +379,11 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public PromotionAnswer Confirm(PromotionView view, PromotionAnswer.Yes allowed) =>
         _server.LastStatus?.Sets is { } sets
             ? LineageChecks.Confirm(view, allowed, sets.All, _server.Lineage.HeldBy) : allowed;
+
+    /// <summary>Makes a running primary stop waiting for replicas. The agent's other settings end with the
+    /// process.</summary>
+    public Task<string> HandBack(CancellationToken cancel) => WasWritable && _server.Process.IsAlive()
+        ? _server.Control(sql => $"set global {sql.SemiSyncPrimary} = 0", cancel) : Task.FromResult("");
 
     /// <inheritdoc/>
     public Task<string> ApplyBacklog(TimeSpan limit, CancellationToken cancel) =>

@@ -9,6 +9,7 @@ using Ha.Mariadb.Settings;
 using Ha.Mariadb.Workload;
 using Ha.Resources.Agents;
 using Ha.Resources.Agents.BuiltIn;
+using Ha.Resources.Linux;
 
 namespace Ha.Mariadb;
 
@@ -27,6 +28,8 @@ internal sealed class MariadbAgent(IClusterFacts facts, TimeProvider time, Actio
         CheckFile = MariadbFileChecks.Check,
         InspectHost = MariadbInspection.Inspect,
         DescribeData = MariadbInspection.DescribeData,
+        PackagedUnits = static values =>
+            PackagedServer.UnitsOf(MariadbSettings.Read(values).Settings, new HostReader()),
         Workload = new("mariadb", 3306, "test", "root", MariadbWorkload.Run, MariadbWorkload.Clean, "MYSQL_PWD"),
     };
 

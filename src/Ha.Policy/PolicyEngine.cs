@@ -14,9 +14,6 @@ namespace Ha.Policy;
 /// any time, while operations are still in progress.</summary>
 public static class PolicyEngine
 {
-    /// <summary>The cluster option that is set while <c>ha node patch</c> runs on any node.</summary>
-    public const string PatchLockOption = "patch-lock";
-
     /// <summary>How long a member may be without its daemon before it counts as failed.</summary>
     public const int DaemonGraceSeconds = LiveInput.DaemonGraceSeconds;
 

@@ -380,6 +380,9 @@ internal sealed class PostgresAdapter(PostgresServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public Task<StopOutcome> Stop(TimeSpan limit) => Terminate(limit);
 
+    /// <inheritdoc/>
+    public Task<string> HandBack(CancellationToken cancel) => PostgresHandBack.Run(server, cancel);
+
     /// <summary>Kills the backends of a dead postmaster, which could otherwise keep serving their clients.</summary>
     public void OnExit()
     {

@@ -29,6 +29,8 @@ internal sealed class PostgresAgent(IClusterFacts facts, TimeProvider time, Acti
         CheckFile = PostgresFileChecks.Check,
         InspectHost = PostgresHostInspection.Inspect,
         DescribeData = PostgresHostInspection.DescribeData,
+        PackagedUnits = static values => Task.FromResult(PostgresSettings.Read(values).Settings is { } settings
+            ? PackagedServers.OfHost.UnitsOf(settings.Data, settings.ConfigFile) : []),
         Workload = new("postgresql", 5432, "postgres", "postgres", PostgresWorkload.Run, PostgresWorkload.Clean),
     };
 

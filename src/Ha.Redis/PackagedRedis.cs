@@ -66,6 +66,13 @@ internal static class PackagedRedis
         return found.Where(one => one.Value != one.Default).Select(one => (one.Name, one.Value));
     }
 
+    /// <summary>Returns the packaged units that use the server's configuration file or data directory.</summary>
+    public static IEnumerable<string> UnitsOf(RedisSettings? settings) =>
+        DistributionTable.Redis
+            .Where(layout => layout.Kind == settings?.Kind
+                && (layout.Config == settings.ConfigFile || layout.Data == settings.Data))
+            .Select(layout => $"{layout.Unit}.service").Distinct();
+
     private static RedisLayout Usual(string kind) => DistributionTable.Debian12.Redis.First(one => one.Kind == kind);
 
     private static bool Exists(IHostReader host, string path) =>

@@ -68,7 +68,8 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     public DatabasePolicy Policy => new()
     {
         IsVolatile = true,
-        HasLog = server.LastStatus is not { IsAofEnabled: false } || server.Config.IsAppendOnly,
+        HasLog = server.LastStatus is not { IsAofEnabled: false } || server.Config.IsAppendOnly
+            || server.Settings.ForcesAppendOnly,
         MayWriteAlone = server.Settings.ContinuesWithoutReplicas,
         SilenceTimeout = server.Settings.SilenceTimeout,
         MaxLag = server.Settings.MaxLag,
@@ -334,6 +335,10 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
     /// <inheritdoc/>
     public Task<StopOutcome> Stop(TimeSpan limit) => _demotion.Stop(limit);
 
+    /// <inheritdoc/>
+    public Task<string> HandBack(CancellationToken cancel) => WasWritable && server.Process.IsAlive()
+        ? server.Execute(cancel, RedisServer.MinReplicasCommand("0")) : Task.FromResult("");
+
     private async Task<string> ConnectionError()
     {
         var cluster = server.Facts.Cluster;
@@ -403,7 +408,7 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
         ("replica-read-only", "yes"), ("min-replicas-max-lag", "1"), ("repl-diskless-sync-delay", "0"),
         ("replica-ignore-maxmemory", "yes"),
         ("replica-announce-ip", server.Facts.Cluster.AddressOf(server.Facts.Cluster.Self)),
-        .. isPrimary ? [(server.MinReplicasCommand[2], server.MinReplicasCommand[3])] : Array.Empty<(string, string)>(),
+        .. isPrimary ? [(WritingAlone.Setting, _primaryLoop.Alone.MinReplicas)] : Array.Empty<(string, string)>(),
     ];
 
     private async Task<ValueList<SettingDrift>> FindDrifts(
@@ -422,9 +427,9 @@ internal sealed class RedisAdapter(RedisServer server) : IDatabaseAdapter
             }
         }
 
-        if (config.IsAppendOnly && !status.IsAofEnabled)
+        if ((config.IsAppendOnly || server.Settings.ForcesAppendOnly) && !status.IsAofEnabled)
         {
-            drifts.Add(new SettingDrift(AppendOnly, "appendonly is off, although the Redis configuration file enables it", true));
+            drifts.Add(new SettingDrift(AppendOnly, "appendonly is off, although the resource or the Redis configuration file enables it", true));
         }
 
         if (role == ServerRole.Primary && replies is [.., RespReply.Items users])

@@ -24,6 +24,7 @@ internal sealed class RedisAgent(IClusterFacts facts, TimeProvider time, Action<
         CheckFile = RedisFileChecks.Check,
         InspectHost = RedisHostInspection.Inspect,
         DescribeData = RedisHostInspection.DescribeData,
+        PackagedUnits = static values => Task.FromResult(PackagedRedis.UnitsOf(RedisSettings.Read(values).Settings)),
         Workload = new("redis", 6379, "0", "default", RedisWorkload.Run, RedisWorkload.Clean, "REDISCLI_AUTH"),
     };
 

@@ -56,6 +56,7 @@ internal sealed class RedisDemotion(RedisServer server)
             return demoted;
         }
 
+        await (server.LastStatus is { IsLinked: true } ? WritingAlone.BeforeReplicaStops(server) : Task.CompletedTask);
         return await server.Terminate(limit - server.Time.GetElapsedTime(began));
     }
 

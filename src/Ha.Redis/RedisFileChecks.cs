@@ -13,13 +13,6 @@ internal static class RedisFileChecks
     {
         foreach (var primitive in DatabaseFileChecks.PrimitivesOf(configuration, RedisSettings.Metadata.Agent))
         {
-            if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone)
-            {
-                DatabaseFileChecks.Warn(
-                    "HA2170", alone.Origin, $"'{primitive.Id}': with when_alone = go-on, a failover can lose the writes that the primary accepted while no replica was connected. Also, a former primary whose host "
-                    + "was frozen (such as a paused VM) may accept writes when it resumes, and those are lost too", "set when_alone = wait, or accept that risk and keep fencing enabled", diagnostics);
-            }
-
             if (primitive.Parameters.FindFirst("accept_loss") is not { Value: "true" })
             {
                 DatabaseFileChecks.Warn(
@@ -27,6 +20,7 @@ internal static class RedisFileChecks
                     + "the last two seconds of writes that WAIT has not confirmed", "use WAIT after important writes, and set accept_loss = true to silence this warning", diagnostics);
             }
 
+            DatabaseFileChecks.CheckWhenAlone(configuration, primitive, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }
     }

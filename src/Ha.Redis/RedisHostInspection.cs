@@ -17,16 +17,12 @@ public static class RedisHostInspection
     /// <summary>Diagnostic code: the server binary or its account does not exist.</summary>
     public const string NoServer = "HA2172";
 
-    /// <summary>Diagnostic code: an enabled systemd unit would also start the server.</summary>
+    /// <summary>Diagnostic code: Sentinel is enabled.</summary>
     public const string OtherStarter = "HA2173";
 
     /// <summary>Diagnostic code: a server setting prevents connections from other nodes or prevents
     /// replication.</summary>
     public const string WrongSetting = "HA2174";
-
-    /// <summary>Diagnostic code: <c>appendonly</c> is off, so writes since the last snapshot are lost if all hosts lose
-    /// power.</summary>
-    public const string NotPersistent = "HA2175";
 
     /// <summary>Diagnostic code: another node's server rejects the configured password.</summary>
     public const string OtherPassword = "HA2176";
@@ -160,13 +156,6 @@ public static class RedisHostInspection
         {
             yield return Wrong(RewrittenText, $"remove {RewrittenLines}");
         }
-
-        if (!config.IsAppendOnly)
-        {
-            yield return new HostFinding(
-                NotPersistent, $"{settings.ConfigFile}: appendonly is off, so a power failure on all hosts loses everything since the last snapshot",
-                "set 'appendonly yes' in the Redis configuration file. The agent converts an existing snapshot to an append-only file");
-        }
     }
 
     /// <summary>Returns an error message if the configuration renames commands that the agent needs, otherwise
@@ -207,13 +196,10 @@ public static class RedisHostInspection
         config.All("user").Any(words => words[0].StartsWith(RedisServer.UserOf(""), StringComparison.Ordinal))
         || config.Value("min-replicas-to-write") == RedisServer.BlockWritesCommand[^1];
 
-    private static IEnumerable<HostFinding> CheckUnits(RedisSettings settings)
-    {
-        var units = DistributionTable.Redis.Where(layout => layout.Kind == settings.Kind).Select(layout => layout.Unit)
-            .Append($"{settings.Kind}-sentinel").Distinct().Select(name => $"{name}.service");
-        return units.Where(unit => File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")).Select(unit =>
-            new HostFinding(OtherStarter, $"systemd starts {unit} at boot, outside the cluster's control", $"run 'systemctl disable {unit}' and 'systemctl mask {unit}'. Neither command stops a running server"));
-    }
+    private static HostFinding[] CheckUnits(RedisSettings settings) =>
+        $"{settings.Kind}-sentinel.service" is var unit && File.Exists($"/etc/systemd/system/multi-user.target.wants/{unit}")
+            ? [new(OtherStarter, $"systemd starts {unit} at boot, and Sentinel could then promote a server outside the cluster's control", $"run 'systemctl disable --now {unit}'")]
+            : [];
 
     private static async Task<HostFinding?> CheckLogin(
         RedisSettings settings, SslClientAuthenticationOptions? tls, (string Node, string Address) node,

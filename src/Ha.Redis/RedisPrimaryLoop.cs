@@ -22,11 +22,14 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
     private readonly Dictionary<string, ulong> _deniedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _seen = new(StringComparer.Ordinal);
 
+    public WritingAlone Alone { get; } = new(server);
+
     /// <summary>Resets the state after the server was promoted, or after the daemon found it already running.</summary>
     public void Reset()
     {
         _deniedAt.Clear();
         _seen.Clear();
+        Alone.Reset();
     }
 
     /// <summary>Runs one reconcile pass on the primary.</summary>
@@ -46,7 +49,9 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
 
         await facts.PublishPrimary(record.Reached.Lsn, isReady: true, cancel);
         await facts.Publish(RedisFollower.JoinRequest, null, cancel);
-        await PublishConnection(status, record, cancel);
+
+        // An adopted primary keeps accepting writes while its replicas reconnect.
+        await (record.Needed > 0 ? Alone.Reconcile(status, record, cancel) : Task.CompletedTask);
         var addresses = facts.Cluster.Nodes.Where(node => node != facts.Cluster.Self)
             .ToDictionary(node => node, facts.Cluster.AddressOf, StringComparer.Ordinal);
         var unknown = status.Replicas.Select(one => one.Address).Where(one => !addresses.ContainsValue(one)).ToList();
@@ -81,17 +86,6 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
     public Task<string> RestoreAcl(CancellationToken cancel) => server.Execute(
         cancel,
         [.. Others.SelectMany(node => IsAllowed(node) ? [server.AllowReplica(node)] : RedisServer.DenyReplica(node))]);
-
-    // The record keeps listing the last replica while the primary accepts writes without it.
-    private async Task PublishConnection(RedisStatus status, SyncRecord record, CancellationToken cancel)
-    {
-        var isConnected = status.Replicas.Any(one => one.IsOnline && one.LagSeconds <= ConnectSeconds
-            && record.SyncStandbys.Select(server.Facts.Cluster.AddressOf).Contains(one.Address));
-        if (server.Settings.ContinuesWithoutReplicas || server.Facts.Option(DatabaseNames.Connected).Length > 0)
-        {
-            await server.Facts.PublishOption(DatabaseNames.Connected, isConnected ? record.PromotionId : "-", cancel);
-        }
-    }
 
     private IEnumerable<string> Others => server.Facts.Cluster.Nodes.Where(node => node != server.Facts.Cluster.Self);
 
@@ -133,7 +127,7 @@ internal sealed class RedisPrimaryLoop(RedisServer server)
             case RedisSyncStandbyStep.Allow open:
                 return await AllowReplicas(open.Nodes, cancel);
             case RedisSyncStandbyStep.Idle { HasCopy: false } when record.Needed > 0:
-                return server.Settings.ContinuesWithoutReplicas ? "no replica is connected, so writes exist only on the primary, and a failover could lose them"
+                return server.Settings.ContinuesWithoutReplicas ? "no replica is connected, so writes exist only on the primary, and no failover is possible"
                     : "no replica is connected, so writes are refused (NOREPLICAS)";
             default:
                 return "";

@@ -19,7 +19,8 @@ internal sealed class RedisPromotion(RedisServer server)
 
         server.Files.Stage(new RedisMarker(record.SystemId, record.Reached.Timeline, null, status.RunId));
         var standbys = record.SyncStandbys.Where(node => node != record.Primary);
-        return await server.Execute(cancel, [server.MinReplicasCommand, .. standbys.Select(server.AllowReplica)]);
+        var least = RedisServer.MinReplicasCommand(server.Settings.ContinuesWithoutReplicas ? "0" : "1");
+        return await server.Execute(cancel, [least, .. standbys.Select(server.AllowReplica)]);
     }
 
     /// <summary>Takes the master role. Returns an error message, or empty on success.</summary>

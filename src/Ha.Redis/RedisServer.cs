@@ -246,10 +246,10 @@ internal sealed class RedisServer : DatabaseServer
         [["acl", "setuser", UserOf(node), "reset"], ["client", "kill", "user", UserOf(node)]];
 
     /// <summary>The command that sets how many replicas a primary needs in order to accept writes.</summary>
-    public string[] MinReplicasCommand => ["config", "set", "min-replicas-to-write", Settings.ContinuesWithoutReplicas ? "0" : "1"];
+    public static string[] MinReplicasCommand(string count) => ["config", "set", WritingAlone.Setting, count];
 
     /// <summary>The command that makes the server reject all writes, whatever its role.</summary>
-    public static string[] BlockWritesCommand { get; } = ["config", "set", "min-replicas-to-write", TooMany];
+    public static string[] BlockWritesCommand { get; } = MinReplicasCommand(TooMany);
 
     /// <inheritdoc/>
     public override void ClearStatus()

@@ -23,12 +23,17 @@ public sealed record RedisSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "What the primary does when no replica is connected: with 'wait', it refuses writes (NOREPLICAS error) until a replica connects, and with 'go-on' it accepts them",
+                ShortDescription = "Whether the primary refuses writes with NOREPLICAS (wait) or accepts them (go-on) when no replica is connected. With two servers, the default is go-on",
             },
             new AgentParameter
             {
                 Name = "accept_loss", Type = "boolean", Default = "false",
                 ShortDescription = "Suppress the warning that a failover can lose writes that were not confirmed with the Redis command WAIT",
+            },
+            new AgentParameter
+            {
+                Name = "appendonly", Type = "boolean", Default = "true",
+                ShortDescription = "Turn the append-only file on, even if the Redis configuration file does not. With false, that file decides",
             },
             new AgentParameter { Name = "program", ShortDescription = "The path of the server binary. Defaults to the path in the distribution's package" },
             new AgentParameter { Name = "config", ShortDescription = "The configuration file, if it is not in /etc/redis or /etc/valkey" },
@@ -93,6 +98,9 @@ public sealed record RedisSettings
     /// <summary>True if the primary accepts writes even when no replica is connected.</summary>
     public bool ContinuesWithoutReplicas { get; init; }
 
+    /// <summary>True if the agent turns the append-only file on, whatever the server's configuration says.</summary>
+    public bool ForcesAppendOnly { get; init; }
+
     /// <summary>The time after which an unresponsive server counts as failed.</summary>
     public TimeSpan SilenceTimeout { get; init; }
 
@@ -133,6 +141,7 @@ public sealed record RedisSettings
             Password = from.Verbatim("password"),
             AclUser = from.Verbatim("acl_user") ?? "default",
             UsesTls = Flag("tls"),
+            ForcesAppendOnly = Flag("appendonly"),
             MaxLag = from.Limit("max_lag"),
             ContinuesWithoutReplicas = from.GoesOnAlone(),
             SilenceTimeout = from.SilenceTimeout(),

@@ -1,18 +1,19 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Distributions;
 
 namespace Ha.Redis;
 
-/// <summary>Detects that a systemd unit still supervises an adopted server. Disabling a unit does not end that, and the
-/// packages' units have <c>Restart=always</c>.</summary>
+/// <summary>Detects that a systemd unit still supervises an adopted server. Such units have <c>Restart=always</c>,
+/// which the guard overrides only for those of the packages.</summary>
 internal static partial class RedisUnit
 {
     /// <summary>Returns a warning if systemd would restart the server with this process ID, otherwise empty.</summary>
     public static string Warning(RedisSettings settings, int process, RedisStatus status) =>
         (NameIn(File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/cgroup")))
             ?? (status.IsSupervised ? $"{Distribution.Host.Redis.First(one => one.Kind == settings.Kind).Unit}.service" : null))
-            is { } unit && !IsMasked(unit)
+            is { } unit && !IsMasked(unit) && !UnitGuard.IsInstalled(unit)
             ? $"systemd supervises the server as {unit}, and can restart it after the cluster has stopped it. Run 'systemctl mask {unit}', which does not stop the server"
             : "";
 

@@ -131,11 +131,11 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
             case UnconfirmedResult:
                 Context.Parent.Tell(message);
                 break;
-            case ExecutorMessage.StopSecondCopy copy:
-                StopSecondCopy(copy.Primitive);
+            case ExecutorMessage.CallForCopy call:
+                CallForCopy(call.Primitive, call.Action);
                 break;
-            case ExecutorMessage.SecondCopyStopped copy:
-                OnSecondCopyStopped(copy.ResourceId);
+            case ExecutorMessage.CalledForCopy called:
+                OnCalledForCopy(called);
                 break;
             case ExecutorMessage.Due due:
                 EnqueueRecurring(due.Key);
@@ -373,7 +373,7 @@ public sealed partial class ExecutorActor : UntypedActor, IWithTimers
     private void RunNext(string resourceId, bool isUrgent = false)
     {
         // One operation per resource at a time. Outside an active epoch, only stop, demote and monitor may begin.
-        if (_running.Values.Any(running => running.ResourceId == resourceId) || _stoppingCopies.Contains(resourceId)
+        if (_running.Values.Any(running => running.ResourceId == resourceId) || AwaitsCopyCall(resourceId)
             || !_queued.TryGetValue(resourceId, out var queue) || !queue.TryPeek(out var next)
             || (!next.IsHarmless && _view is not { IsActive: true }) || (!isUrgent && TryPostponeProbe(next.Intent)))
         {

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Ha.Actors.Runtime;
 using Ha.InformationBase.Model;
 using Ha.Resources.Agents;
@@ -32,9 +33,10 @@ public closed record ExecutorMessage
 
     internal sealed record Ended(string OperationId, AgentResult Result) : ExecutorMessage;
 
-    internal sealed record StopSecondCopy(Primitive Primitive) : ExecutorMessage;
+    /// <summary>Probes for a second copy, or stops it. The answer is a <see cref="CopyCallEnded"/>.</summary>
+    internal sealed record CallForCopy(Primitive Primitive, string Action) : ExecutorMessage;
 
-    internal sealed record SecondCopyStopped(string ResourceId) : ExecutorMessage;
+    internal sealed record CalledForCopy(CopyCallEnded Result, IActorRef Caller) : ExecutorMessage;
 
     internal sealed record Due(string Key) : ExecutorMessage;
 
@@ -43,6 +45,10 @@ public closed record ExecutorMessage
     /// <summary>The results of probes have waited long enough for others.</summary>
     internal sealed record ResultsDue : ExecutorMessage;
 }
+
+/// <summary>The result of an agent's call for a second copy. The exit code is null if the call was left out or
+/// interrupted.</summary>
+internal sealed record CopyCallEnded(string ResourceId, string Action, int? ExitCode);
 
 /// <summary>Published when the node has stopped all resources that it can stop after a stop request.</summary>
 /// <param name="Reason">The reason for the request.</param>

@@ -18,7 +18,8 @@ namespace Ha.Actors.Readiness;
 public sealed record ObserveNow(string Resource, Action? Proposed = null);
 
 /// <summary>Publishes whether this node could run each resource, as <see cref="ReadinessMachine"/> decides.</summary>
-public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePorts ports) : UntypedActor, IWithTimers
+public sealed partial class ReadinessActor(IActorRef replica, IActorRef executor, NodePorts ports)
+    : UntypedActor, IWithTimers
 {
     // Bounds the threads and the load on systemd.
     private const int MaxObservations = 8;
@@ -54,6 +55,12 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
         {
             case ReplicaEvent.StateChanged changed:
                 Follow(changed);
+                if (changed.Changes.Any(one => one.Change
+                    is CibChange.RecordResult { Entry.Operation: OperationName.Start }))
+                {
+                    ProbeForCopies();
+                }
+
                 break;
             case ObserveNow request:
                 _due[request.Resource] = _due.GetValueOrDefault(request.Resource) + request.Proposed;
@@ -61,10 +68,14 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
             case Tick:
                 Request(_states.Keys.Where(id => _states[id].DueAt <= Context.Now + (Observation.ShortInterval / 2)));
                 Publish();
+                ProbeForCopies();
                 Timers.After("tick", new Tick(), Observation.ShortInterval);
                 break;
             case Observed observed:
                 OnObserved(observed);
+                break;
+            case CopyCallEnded ended:
+                OnCopyCall(ended);
                 break;
             case ChangeAnswer or ReplicaEvent.NeedsFencing:
                 break;
@@ -103,6 +114,10 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
                 case CibChange.SetAttribute set
                     when set.Name == AttributeKeys.RemoteChecks.Name || set.Name == AttributeKeys.HolderFindings.Name:
                     Request(ServiceEndpoint.AllOf(configuration).Values.Select(one => one.AddressResource));
+                    break;
+                case CibChange.SetAttribute set
+                    when set.Name == ResourceReadiness.Report.Name && set.Node != _view.Self:
+                    AnnounceAfterCopies(_view.Cib.Status.Find(set.Node));
                     break;
                 case CibChange.ReportNode report when report.Node == _view.Self:
                     Publish();
@@ -155,7 +170,7 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
         if (_primitives.GetValueOrDefault(id) is { } primitive)
         {
             var input = new ReadinessInput(view.Cib, view.Self, primitive, observed.Found, observed.Unreachable);
-            (_states[id], var effect) = ReadinessMachine.Step(_states[id], input, Context.Now);
+            (_states[id], var effect) = ReadinessMachine.Step(_states[id], WithCopyProbes(input), Context.Now);
             CarryOut(effect, primitive, view);
         }
 
@@ -171,7 +186,7 @@ public sealed class ReadinessActor(IActorRef replica, IActorRef executor, NodePo
         switch (effect)
         {
             case ReadinessEffect.StopCopy:
-                executor.Tell(new ExecutorMessage.StopSecondCopy(primitive));
+                executor.Tell(new ExecutorMessage.CallForCopy(primitive, OperationName.Stop));
                 break;
             case ReadinessEffect.CleanUp:
                 Propose(new CibChange.Cleanup(primitive.Id, view.Self, $"{view.Self} may have been repaired"));

@@ -44,6 +44,9 @@ internal sealed record ReadinessState
 /// <param name="Unreachable">The failure of the other nodes' check, if this node's own has just passed.</param>
 internal sealed record ReadinessInput(Cib Cib, string Self, Primitive Primitive, Observation Found, string? Unreachable)
 {
+    /// <summary>See <see cref="CopyProbeRules.HasDoubtfulCopy"/>.</summary>
+    public bool HasDoubtfulCopy { get; init; }
+
     public NodeState? Node => Cib.Status.Find(Self);
 
     public bool IsStopped => ActivityChecks.On(Node, Primitive.Id) == Activity.Stopped;
@@ -91,7 +94,7 @@ internal static class ReadinessMachine
                 Digests = found.Digests,
                 LocalState = found.LocalState,
                 IsStillUnreachable = next.Unreachable is { IsStillUnreachable: true },
-                SecondCopy = !hasStoppedCopy ? ""
+                SecondCopy = input.HasDoubtfulCopy ? ReadinessStates.CopyRunning : !hasStoppedCopy ? ""
                     : next.StopCopyAt is null ? ReadinessStates.CopyStopped : ReadinessStates.CopyRunning,
             },
         };

@@ -10,14 +10,19 @@ namespace Ha.Actors.Readiness;
 /// make the scheduler restart the first one too.</remarks>
 internal static class SecondCopyRules
 {
-    /// <summary>True if the cluster runs the primitive on another node, and nothing else accounts for it on this one:
-    /// neither a resource with the same agent, nor a monitor for the role Stopped.</summary>
+    /// <summary>True if the cluster runs the primitive on another node, and no monitor for the role Stopped watches
+    /// this one. A unit or an init script must not run here as another resource either.</summary>
     public static bool WouldBeSecond(Cib cib, string self, Primitive primitive) =>
-        cib.Status.Find(self) is { } node && ActivityChecks.On(node, primitive.Id) == Activity.Stopped
+        cib.Status.Find(self)?.HistoryOf(primitive.Id) is { } own
+        && ActivityChecks.Of(own) == Activity.Stopped && !RemoteChecks.IsMonitored(own)
         && ServiceSet.Of(cib.Configuration, primitive.Id) is { IsClone: false }
         && cib.Status.Nodes.Any(other => ActivityChecks.On(other, primitive.Id) == Activity.Started)
-        && node.History.All(history => history.Agent != primitive.Agent
-            || (ActivityChecks.Of(history) == Activity.Stopped && !RemoteChecks.IsMonitored(history)));
+        && (primitive.Agent is { Class: "ocf" or "ha" } || !RunsSameAgent(cib, self, primitive));
+
+    /// <summary>True if another resource with the primitive's agent may run on this node.</summary>
+    public static bool RunsSameAgent(Cib cib, string self, Primitive primitive) =>
+        cib.Status.Find(self)!.History.Any(history => history.Agent == primitive.Agent
+            && (ActivityChecks.Of(history) != Activity.Stopped || RemoteChecks.IsMonitored(history)));
 
     /// <summary>True if the administrator controls the resource, here or where it runs.</summary>
     public static bool IsPaused(Cib cib, string self, string resource) => cib.Status.Nodes.Any(node =>

@@ -18,10 +18,12 @@ namespace Ha.Api.Procedures;
 /// <para>The record names the daemons that it applies to. If the power fails during the stop, the cluster therefore
 /// does not stop itself again when the hosts return.</para>
 /// </remarks>
-internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKind(name)
+internal class ClusterStop(string name, bool isDissolving) : ProcedureKind(name)
 {
     public const string Begin = "begin", StopResources = "stop-resources", MarkNodes = "mark-nodes";
     public const string StopDaemons = "stop-daemons";
+
+    protected const string FilesMove = " Each host then disables ha.service and moves its cluster key, node list and state to a backup directory.";
 
     private const string Nodes = "nodes", Daemons = "daemons";
     private const int ExitTimeoutSeconds = 120;
@@ -29,6 +31,8 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     public static ClusterStop Stop { get; } = new(ProcedureNames.ClusterStop, isDissolving: false);
 
     public static ClusterStop Dissolve { get; } = new(ProcedureNames.ClusterDissolve, isDissolving: true);
+
+    protected virtual string Outcome => "All resources are stopped";
 
     public override ProcedureDecision Start(HealthInput input, Procedure wanted)
     {
@@ -39,8 +43,7 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
         }
 
         var resources = ShutdownRules.Active(cib) is [_, ..] active ? $"all resources ({string.Join(", ", active)}), and then stop " : "";
-        var files = isDissolving ? " Each host then disables ha.service and moves its cluster key, node list and state to a backup directory." : "";
-        var effect = $"This will stop {resources}the ha daemon on {string.Join(", ", Present(cib))}.{files}";
+        var effect = $"This will stop {resources}the ha daemon on {string.Join(", ", Present(cib))}.{(isDissolving ? FilesMove : "")}";
         return new(WithDaemons(cib, wanted) with { Phase = Begin }, effect) { NeedsYes = true };
     }
 
@@ -82,7 +85,7 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     public override string Describe(Procedure procedure) => procedure switch
     {
         { State: ProcedureStates.Done } => "The cluster was stopped.",
-        { Phase: StopDaemons } => $"All resources are stopped. Stopping ha on {string.Join(", ", procedure.Words(Nodes))}.",
+        { Phase: StopDaemons } => $"{Outcome}. Stopping ha on {string.Join(", ", procedure.Words(Nodes))}.",
         _ => "Stopping all resources.",
     };
 
@@ -91,11 +94,11 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
     private string Obstacle(Cib cib)
     {
         var refusal = ShutdownRules.StopRefusal(cib, Present(cib));
-        if (!isDissolving || refusal.Length > 0)
-        {
-            return refusal;
-        }
+        return !isDissolving || refusal.Length > 0 ? refusal : DissolveObstacle(cib);
+    }
 
+    protected static string DissolveObstacle(Cib cib)
+    {
         if (MemberList.Of(cib.Configuration) is not { } list)
         {
             return "A cluster that uses corosync cannot be dissolved by ha. Stop it with 'ha cluster stop' instead.";
@@ -146,14 +149,14 @@ internal sealed class ClusterStop(string name, bool isDissolving) : ProcedureKin
 
     private ProcedureStep? AwaitDaemons(HealthInput input, Procedure procedure) =>
         input.Now - procedure.ChangedAt > ExitTimeoutSeconds + (2 * input.View.DetectionTime.TotalSeconds)
-            ? Fail(procedure, ExitCode.TimedOut, $"All resources are stopped, but ha has not stopped on {string.Join(", ", Remaining(input.Cib, procedure))}. Check 'journalctl -u ha' there.")
+            ? Fail(procedure, ExitCode.TimedOut, $"{Outcome}, but ha has not stopped on {string.Join(", ", Remaining(input.Cib, procedure))}. Check 'journalctl -u ha' there.")
             : null;
 
-    private static Procedure WithDaemons(Cib cib, Procedure procedure) =>
+    protected static Procedure WithDaemons(Cib cib, Procedure procedure) =>
         procedure.With(Nodes, Present(cib)).With(Daemons, Present(cib).Select(node => DaemonOf(cib, node)));
 
     // The nodes that still run a daemon that the record names.
-    private static List<string> Remaining(Cib cib, Procedure procedure) =>
+    protected static List<string> Remaining(Cib cib, Procedure procedure) =>
         [.. Present(cib).Where(node => procedure.Words(Daemons).Contains(DaemonOf(cib, node)))];
 
     private static bool IsAllStopped(Cib cib) => cib.Configuration.StopsAllResources;

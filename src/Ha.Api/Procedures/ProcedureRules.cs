@@ -25,7 +25,7 @@ internal static class ProcedureRules
     [
         ClusterStop.Stop, ClusterStop.Dissolve, ClusterLeave.Kind, NodePatch.Kind, DatabaseRestart.Kind,
         DatabaseReclone.Kind, RollingRestart.Kind, ScheduledProcedure.Switchover, ScheduledProcedure.Restart,
-        ClusterTest.Kind,
+        ClusterTest.Kind, ClusterHandBack.Kind,
     ];
 
     /// <summary>Returns the rules for a name, or null for those of a later release.</summary>

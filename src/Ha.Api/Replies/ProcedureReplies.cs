@@ -4,9 +4,9 @@ namespace Ha.Api.Replies;
 
 /// <summary>The body of POST /v1/procedures.</summary>
 /// <param name="Action">What to do: start, cancel or continue.</param>
-/// <param name="Key">The procedure: cluster-stop, cluster-dissolve, cluster-leave/NODE, node-patch/NODE,
-/// db-restart/RESOURCE, db-reclone/RESOURCE/NODE, scheduled-switchover/RESOURCE, scheduled-restart/RESOURCE or
-/// cluster-test.</param>
+/// <param name="Key">The procedure: cluster-stop, cluster-dissolve, cluster-hand-back, cluster-leave/NODE,
+/// node-patch/NODE, db-restart/RESOURCE, db-reclone/RESOURCE/NODE, scheduled-switchover/RESOURCE,
+/// scheduled-restart/RESOURCE or cluster-test.</param>
 /// <param name="DryRun">True to run the checks and change nothing.</param>
 /// <param name="Yes">True to confirm, as with --yes.</param>
 /// <param name="Reason">The reason for the event log.</param>

@@ -39,11 +39,6 @@ internal static class AddressServiceChecks
             yield return ("HA2188", "if a node has no DNS key file, or no IP address to publish, the dnsupdate agent fails to stop there, and that node would be fenced", "set op.stop.on-fail = ignore");
         }
 
-        if (primitive.Parameters.FindFirst("ttl") is null)
-        {
-            yield return ("HA2189", "the DNS record's TTL defaults to 300 s, so after a failover, clients may use the old address for 300 s", "set params.ttl = 5");
-        }
-
         var group = ResourceIndex.PathTo(configuration, primitive.Id).OfType<Group>()
             .FirstOrDefault(one => one.Members.Count > 1);
         if (group is not null && group.Members[^1].Id != primitive.Id)

@@ -48,14 +48,6 @@ internal static class FalseSuccessChecks
             }
         }
 
-        if (agent == "fence_gce" && device.Parameters.FindFirst("method") is null)
-        {
-            diagnostics.Warning(
-                "HA2130", PlaceOf(device.Origin),
-                $"'{device.Id}': {agent} uses method=cycle by default, which can report success while the node is still running",
-                "write method = onoff");
-        }
-
         void Warn(Origin at, string text, string fix) =>
             diagnostics.Warning("HA2192", PlaceOf(at), $"'{device.Id}': {text}", fix);
     }

@@ -115,7 +115,8 @@ public static class PropertyCatalog
         new("check", ValueKind.Text, "", "The stored form of a resource's setting 'check'. Write that setting instead"),
         new("same-files", ValueKind.Text, "", "The stored form of a resource's setting 'same-files'. Write that setting instead"),
         new("multiple-active", ValueKind.Word, "stop_start",
-            "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected)",
+            "What to do if the resource is found running on several nodes: stop all instances and start one (stop_start), do nothing (block), stop all (stop_only), or stop only the extra ones (stop_unexpected). "
+            + "The default is stop_unexpected, except for clones, addresses, storage and resources that migrate",
             ["stop_start", "block", "stop_only", "stop_unexpected"]),
         new("allow-migrate", ValueKind.Boolean, "false", "Whether to move the resource by live migration instead of a stop and a start. The agent must support it"),
         new("limit-memory", ValueKind.Size, "", "Total memory that the resource's processes may use. This meta attribute is another way to write limits { memory = ... } in the resource"),

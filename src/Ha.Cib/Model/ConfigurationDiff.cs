@@ -20,8 +20,9 @@ public static class ConfigurationDiff
         return lines.OrderBy(line => line.Path, StringComparer.Ordinal).Select(line => line.Line).ToValueList();
     }
 
-    /// <summary>Also returns the default operations that change although their resource does not, as after an upgrade
-    /// of ha or of an agent. Both configurations must have been completed from the agents' metadata.</summary>
+    /// <summary>Also returns the <see cref="AgentDefaults"/> that begin to apply, and the default operations that change
+    /// although their resource does not, as after an upgrade of ha or of an agent. Both configurations must have been
+    /// completed from the agents' metadata.</summary>
     public static ValueList<string> WithDefaults(Configuration before, Configuration after)
     {
         static IEnumerable<Primitive> All(Configuration one) =>
@@ -40,10 +41,26 @@ public static class ConfigurationDiff
             .. lines,
             .. from old in All(before)
                join next in All(after) on old.Id equals next.Id
-               let path = $"{(next.IsFencingDevice ? "fencing" : "resources")}.{HoconWriter.Key(next.Id)}"
+               let path = PathOf(next)
                where !edited.Contains(path) && DefaultsOf(old) != DefaultsOf(next)
                select $"~ {$"{path}.op (defaults)",-PathColumns} {DefaultsOf(old)} → {DefaultsOf(next)}",
+            .. from next in All(after)
+               from added in NewDefaults(before, after, next)
+               select $"+ {$"{PathOf(next)}.params.{added.Key}",-PathColumns} {added.Value} (default)",
         ];
+    }
+
+    private static string PathOf(Primitive primitive) =>
+        $"{(primitive.IsFencingDevice ? "fencing" : "resources")}.{HoconWriter.Key(primitive.Id)}";
+
+    // A file need not list the nodes, so those of the cluster count for both.
+    private static IEnumerable<KeyValuePair<string, string>> NewDefaults(
+        Configuration before, Configuration after, Primitive next)
+    {
+        var inCluster = before.Nodes.IsEmpty
+            ? after : after with { Nodes = before.Nodes, Properties = before.Properties };
+        return AgentDefaults.Of(inCluster, next).Except(ResourceIndex.PathTo(before, next.Id) is [Primitive old, ..]
+            ? AgentDefaults.Of(before, old) : default);
     }
 
     private static void Compare(

@@ -22,10 +22,13 @@ public static class MaintenanceRules
 
         // The old name of a renamed resource must not be stopped while the new one is unmanaged.
         var meta = MetaOf(cib.Configuration, ServiceIdentity.NewNameOf(cib, resourceId) ?? resourceId);
-        var managed = meta.Select(sets => FirstValue(sets, "is-managed")).FirstOrDefault(value => value is not null);
-        var maintenance = meta.Select(sets => FirstValue(sets, "maintenance")).FirstOrDefault(value => value is not null);
-        return BooleanText.IsTrue(maintenance) || BooleanText.IsFalse(managed);
+        return BooleanText.IsTrue(ValueIn(meta, "maintenance")) || BooleanText.IsFalse(ValueIn(meta, "is-managed"));
     }
+
+    /// <summary>Returns false if a primitive has <c>is-managed = false</c>, so that the cluster only watches
+    /// it.</summary>
+    public static bool IsManaged(Configuration configuration, string resourceId) =>
+        !BooleanText.IsFalse(ValueIn(MetaOf(configuration, resourceId), "is-managed"));
 
     /// <summary>Returns true if the change ends the maintenance mode of the whole cluster.</summary>
     public static bool IsResume(CibChange change) =>
@@ -58,4 +61,7 @@ public static class MaintenanceRules
     /// <summary>Returns the effective value of an attribute in the sets that have no rule, or null.</summary>
     internal static string? FirstValue(ValueList<AttributeSet> sets, string name) =>
         sets.Where(set => set.Rule is null).ToValueList().EffectiveValue(name);
+
+    private static string? ValueIn(List<ValueList<AttributeSet>> meta, string name) =>
+        meta.Select(sets => FirstValue(sets, name)).FirstOrDefault(value => value is not null);
 }

@@ -64,7 +64,8 @@ public sealed record Procedure(
 
     /// <summary>Returns the stop or dissolution of the cluster that is in progress, or null.</summary>
     public static Procedure? RunningStop(Cib cib) => AllOf(cib.Configuration).FirstOrDefault(one =>
-        one is { IsActive: true, Kind: ProcedureNames.ClusterStop or ProcedureNames.ClusterDissolve });
+        one.IsActive
+        && one.Kind is ProcedureNames.ClusterStop or ProcedureNames.ClusterDissolve or ProcedureNames.ClusterHandBack);
 
     /// <summary>Returns one of the <see cref="Values"/>, or an empty string.</summary>
     public string Value(string name) => Values?.GetValueOrDefault(name) ?? "";

@@ -6,6 +6,9 @@ public static class ProcedureNames
     /// <summary>The kinds that stop every node.</summary>
     public const string ClusterStop = "cluster-stop", ClusterDissolve = "cluster-dissolve";
 
+    /// <summary>The kind that dissolves the cluster, and leaves its resources running.</summary>
+    public const string ClusterHandBack = "cluster-hand-back";
+
     /// <summary>The kinds that work on one node at a time.</summary>
     public const string NodePatch = "node-patch", RollingRestart = "rolling-restart";
 

@@ -25,7 +25,7 @@ internal sealed class HostInventory(
         var cib = view().Cib;
         var members = services.SelectMany(id => TestPlan.WithFollowers(cib, id)).SelectMany(set => set.Members)
             .ToList();
-        if ((await UnitAtBoot(cib, members) ?? await NoDaemonAtBoot(cib) ?? await FencingProblem(cib)) is { } problem)
+        if ((await NoDaemonAtBoot(cib) ?? await FencingProblem(cib)) is { } problem)
         {
             return new(problem);
         }
@@ -37,22 +37,6 @@ internal sealed class HostInventory(
             SafeText.Of($"{system ?? "Linux"}, kernel {host.Read("/proc/sys/kernel/osrelease").Trim()}"),
             host.Read("/sys/fs/selinux/enforce").Trim() switch { "1" => "enforcing", "0" => "permissive", _ => "disabled" },
             await PackagesOf([.. members, .. FencingDevices.All(cib.Configuration)])));
-    }
-
-    // Rebooting this host would run the service twice.
-    private async Task<string?> UnitAtBoot(Cib cib, List<Primitive> members)
-    {
-        foreach (var member in members.Where(one => one.Agent?.Class is "systemd" or "service"))
-        {
-            if (ServiceSet.Of(cib.Configuration, member.Id) is { IsClone: false }
-                && UnitNames.Normalize(member.Agent!.Type) is { } unit
-                && (await host.Query("systemctl", ["is-enabled", "--", unit], CancellationToken.None))?.Trim() == "enabled")
-            {
-                return $"{unit} starts at boot on {settings.Name}, outside the cluster's control. Run 'systemctl disable {unit}' there.";
-            }
-        }
-
-        return null;
     }
 
     private async Task<string?> NoDaemonAtBoot(Cib cib) =>

@@ -32,6 +32,7 @@ internal sealed partial class NodeHost
                 .ForEach(lost => _localEvents.AddSilence(lost.Node, lost.Since)),
             _ => _localEvents.OnStateChanged(),
             _ => warmUp.OnStateChanged(),
+            batch => _guardedUnits.OnCommitted(batch.View),
         ];
     }
 

@@ -17,7 +17,13 @@ internal sealed partial class NodeHost
     /// <inheritdoc/>
     public HostService HostService => _hosts ??= new HostService(
         _settings, this, () => (_link as EmbeddedLink)?.ReloadKey() ?? "",
-        () => Volatile.Read(ref _isLeaveRequested) ? Task.CompletedTask : Leave(), Warn, SendDirect);
+        () => Volatile.Read(ref _isLeaveRequested) ? Task.CompletedTask : Leave(), Warn, SendDirect)
+    {
+        Shutdown =
+        {
+            HandBack = async () => await _builtIn.HandBack() is [_, ..] error ? error : await _guardedUnits.Free(),
+        },
+    };
 
     private void SendDirect(string node, byte[] content) => _node?.Tell(new ReplicaMessage.SendDirect(node, content));
 

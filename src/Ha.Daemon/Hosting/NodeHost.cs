@@ -64,6 +64,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
     private readonly BuiltInCalls _builtIn;
     private readonly RouterFacts _routerFacts;
     private readonly SystemdAgent _systemd;
+    private readonly GuardedUnits _guardedUnits;
     private readonly ResourceCgroups _cgroups;
     private readonly AddressWatch _addresses;
     private readonly ITimer _memoryTrimTimer = MemoryTrim.Start(TimeProvider.System);
@@ -130,7 +131,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         (_alerts, _localEvents, _stateTimes) = CreateReporting();
         _metrics = MetricsCollector.Of(settings, _incarnation, this, _plans, AlertTotals);
         _systemd = CreateSystemdAgent(settings);
-        _cgroups = CreateCgroups(settings);
+        (_guardedUnits, _cgroups) = (new(_systemd, settings.InitDirectory, Now, Warn), CreateCgroups(settings));
         _commitListeners = CreateCommitListeners();
         _clients = new ConnectionTracker(
             ConnectionTable.OfHost().List, () => HistoryBackfill.PeersOf(View).Present,
@@ -167,7 +168,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             { Site = fenceAgents.Site },
             _builtIn, fenceAgents, _systemd,
             new LsbAgents(settings.InitDirectory, journal, Log, _cgroups) { Site = fenceAgents.Site }, secrets, started)
-        { Addresses = _addresses, Reloads = new(settings.OcfRoot) };
+        { Addresses = _addresses, Reloads = new(settings.OcfRoot), IsPair = IsPair };
         SubscribeToActors();
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
         _node = _system.ActorOf(Props.Create(() => new NodeActor(ports)), Uri.EscapeDataString(settings.Name));
@@ -322,6 +323,10 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             IsSendingAlerts = () => _alerts.IsFlushing,
         };
     }
+
+    // A replica of 1.1 would not expect its primary to accept writes alone. Remove the level in 1.3.
+    private bool IsPair(string resource) => FeatureLevels.Of(View.Cib) != FeatureLevels.Oldest
+        && AgentDefaults.IsPair(View.Cib.Configuration, resource);
 
     private bool IsUnplugged() =>
         View.Cib.Status.Nodes.Any(node => node.Name != _settings.Name && node.IsMember == true)

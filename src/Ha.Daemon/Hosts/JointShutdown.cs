@@ -3,6 +3,7 @@ using Ha.Actors.Messaging;
 using Ha.Api.Replies;
 using Ha.Daemon.Api;
 using Ha.Daemon.Settings;
+using Ha.InformationBase.Records;
 
 namespace Ha.Daemon.Hosts;
 
@@ -23,15 +24,22 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
     private volatile IReadOnlyList<string>? _together;
     private volatile bool _isDissolving;
     private volatile bool _isClean;
+    private volatile bool _keepsRunning;
+
+    /// <summary>Prepares this host's services to run without the cluster, and returns an error message.</summary>
+    public Func<Task<string>> HandBack { get; set; } = static () => Task.FromResult("");
 
     public bool HasBegun => _together is not null;
+
+    private bool MayDissolve => _keepsRunning || LeaveMachine.Remaining(node.View.Cib, settings.Name).Count == 0;
 
     /// <summary>Begins the shutdown. A repeated request does nothing, because a second shutdown signal would make the
     /// daemon exit at once.</summary>
     public async Task<HostAnswer> Begin(HostRequest request, CancellationToken cancel)
     {
         var isDissolving = request.Kind == HostRequestKind.Dissolve;
-        if (isDissolving && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count > 0)
+        _keepsRunning |= Procedure.RunningStop(node.View.Cib) is { Kind: ProcedureNames.ClusterHandBack };
+        if (isDissolving && !MayDissolve)
         {
             return new HostAnswer(settings.Name, HostAnswer.Failed, "The node cannot leave the cluster until its resources have stopped. Run 'ha status' to see which resources still run.");
         }
@@ -39,6 +47,13 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
         if (Interlocked.Exchange(ref _together, request.Nodes) is not null)
         {
             return new HostAnswer(settings.Name, HostAnswer.Ok);
+        }
+
+        // The command returns once no daemon listens, and the administrator may then start the units at once.
+        if (isDissolving && await HandBack() is [_, ..] problem)
+        {
+            _together = null;
+            return new HostAnswer(settings.Name, HostAnswer.Failed, $"{settings.Name} cannot hand its services back: {problem.TrimEnd('.')}.");
         }
 
         _isDissolving = isDissolving;
@@ -85,7 +100,7 @@ internal sealed class JointShutdown(NodeSettings settings, INodeGateway node, Fu
             return "";
         }
 
-        var (directory, error) = _isClean && LeaveMachine.Remaining(node.View.Cib, settings.Name).Count == 0
+        var (directory, error) = _isClean && MayDissolve
             ? ClusterState.MoveAside(settings, "dissolved") : ("", "the ha daemon did not shut down cleanly");
         return error.Length == 0
             ? $"The cluster is dissolved (permanently stopped). This host's cluster key, node list and state are now in {directory}."

@@ -9,6 +9,7 @@ internal static class OwnService
     private const string Unit = "ha.service";
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_reloadLimit = TimeSpan.FromSeconds(90);
 
     /// <summary>True if this process is the daemon of ha.service. systemd would restart it after an exit.</summary>
     public static bool IsThisProcess =>
@@ -17,14 +18,18 @@ internal static class OwnService
     private static bool HasSystemd => Directory.Exists("/run/systemd/system") && File.Exists(Program);
 
     /// <summary>Queues a stop of the unit. Returns false if that fails.</summary>
-    public static Task<bool> Stop(CancellationToken cancel) => Run("stop", cancel);
+    public static Task<bool> Stop(CancellationToken cancel) => Run(["--no-block", "stop", Unit], s_limit, cancel);
 
     /// <summary>Keeps the unit from starting at boot. Returns false if that fails.</summary>
-    public static Task<bool> Disable(CancellationToken cancel) => Run("disable", cancel);
+    public static Task<bool> Disable(CancellationToken cancel) => Run(["--no-block", "disable", Unit], s_limit, cancel);
 
-    private static async Task<bool> Run(string verb, CancellationToken cancel) => HasSystemd
+    /// <summary>Makes systemd run its generators and read all units again. Returns false if that fails.</summary>
+    public static async Task<bool> ReloadUnits() =>
+        !HasSystemd || await Run(["daemon-reload"], s_reloadLimit, CancellationToken.None);
+
+    private static async Task<bool> Run(string[] arguments, TimeSpan limit, CancellationToken cancel) => HasSystemd
         && await ChildProcess.Run(
-            Program, [Program, "--quiet", "--no-block", verb, Unit],
-            new Dictionary<string, string>(StringComparer.Ordinal), "", s_limit, cancel)
+            Program, [Program, "--quiet", .. arguments], new Dictionary<string, string>(StringComparer.Ordinal), "",
+            limit, cancel)
             is { ExitCode: 0, SpawnError: 0, TimedOut: false };
 }

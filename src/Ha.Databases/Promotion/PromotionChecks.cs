@@ -212,7 +212,8 @@ public static class PromotionChecks
         if (own.Trust == DataTrust.Partial && WhyNotFromDisk(view, record, peers) is { Length: > 0 } reason)
         {
             var successors = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
-                && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
+                && record.SyncStandbys.Contains(report.Node) && !cluster.HasWrittenAlone)
+                .Select(report => report.Node).ToList();
             return new PromotionAnswer.No(reason, successors.Count == 0 ? orAccept
                 : $"Wait for {string.Join(" or ", successors)} to be promoted, which the cluster does automatically. "
                     + $"Only if that promotion fails, run '{cluster.AcceptLossCommand}' to accept possible data loss and promote the available node with the newest data");
@@ -235,7 +236,8 @@ public static class PromotionChecks
     private static string WhyNotFromDisk(PromotionView view, SyncRecord record, List<DataReport> peers)
     {
         var complete = peers.Where(report => report.Trust == DataTrust.Complete && report.Position != default
-            && record.SyncStandbys.Contains(report.Node)).Select(report => report.Node).ToList();
+            && record.SyncStandbys.Contains(report.Node) && !view.Cluster.HasWrittenAlone)
+            .Select(report => report.Node).ToList();
         return !view.Policy.IsVolatile || view.Own.Position == default ? $"the agent cannot confirm that the data of {view.Own.Node} is complete (for example, after a crash), so it may lack acknowledged transactions"
             : complete.Count > 0 ? $"the server on {view.Own.Node} has restarted, and {Names(complete)} may have writes that {view.Own.Node} lost in the restart"
             : !view.Policy.HasLog ? "all Redis servers have restarted and keep only snapshots on disk (appendonly no), so recent writes may be lost" : "";
@@ -268,6 +270,12 @@ public static class PromotionChecks
             return own.Position >= last.Position
                 ? new PromotionAnswer.Yes($"this node has all the data that the last primary {last.Node} had when it stopped")
                 : new PromotionAnswer.AfterCatchUp(last.Node, last.Position);
+        }
+
+        if (cluster.HasWrittenAlone)
+        {
+            return new PromotionAnswer.No(
+                $"{record.Primary} has accepted writes while no replica was connected", $"{HowToRecoverPrimary(view, record)}. {orAccept}");
         }
 
         var voters = complete.Where(report => record.SyncStandbys.Contains(report.Node)).Append(own).ToList();

@@ -36,13 +36,13 @@ public static class DatabaseFileChecks
         }
     }
 
-    /// <summary>Warns of <c>when_alone = go-on</c> where one failure would leave a replica. For a pair it is the usual
-    /// choice, which <c>ha init</c> makes.</summary>
+    /// <summary>Warns of <c>when_alone = go-on</c> where one failure would leave a replica. For a pair it is the
+    /// default.</summary>
     public static void CheckWhenAlone(Configuration configuration, Primitive primitive, DiagnosticList diagnostics)
     {
         if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone
             && primitive.Parameters.FindFirst("synchronous") is not { Value: "off" }
-            && Witnesses.OtherNodes(configuration).Count > 2)
+            && Witnesses.OtherNodes(configuration).Count > 2 && !AgentDefaults.IsPair(configuration, primitive.Id))
         {
             Warn(
                 "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue while no replica is connected, and such commits exist only on the primary",

@@ -147,7 +147,8 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
         .FirstOrDefault();
 
     /// <summary>True if the primary stops waiting for replicas that are gone.</summary>
-    public bool ContinuesAlone => Parameter("when_alone") == "go-on";
+    public bool ContinuesAlone => Parameter(AgentDefaults.WhenAlone) is [_, ..] value
+        ? value == "go-on" : AgentDefaults.IsPair(Cib.Configuration, Id);
 
     private DatabaseReply ServerOn(string node)
     {

@@ -28,7 +28,7 @@ internal enum PatchPhase
 internal sealed record PatchLock(string Node, PatchPhase Phase, long Deadline, string Error = "")
 {
     /// <summary>The name of the cluster option.</summary>
-    public const string Option = PolicyEngine.PatchLockOption;
+    public const string Option = "patch-lock";
 
     /// <summary>The boot of the host during which the command took the lock; empty if it is not known. It is stored in
     /// the place of the error.</summary>

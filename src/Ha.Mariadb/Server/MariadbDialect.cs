@@ -116,6 +116,8 @@ internal sealed class MariadbDialect : ServerDialect
         // Since 11.4, binary logs expire by default only while a replica is connected, and a replica has none.
         "--loose-slave-connections-needed-for-purge=0",
         $"--init-rpl-role={(keepsBinlog ? "MASTER" : "SLAVE")}",
+        // With the default, MIXED, a replica that restarts loses its temporary tables, and then fails.
+        .. ValueOf(configured, "binlog-format") is null ? (string[])["--binlog-format=ROW"] : [],
         .. ValueOf(configured, "log-bin") is null ? OwnBinlog(configured) : [],
     ];
 

@@ -26,9 +26,6 @@ public static class MariadbInspection
     /// <summary>Diagnostic code: the data directory or its owning account cannot be used.</summary>
     public const string BadDataDirectory = "HA2144";
 
-    /// <summary>Diagnostic code: an enabled systemd unit would also start the server.</summary>
-    public const string OtherStarter = "HA2160";
-
     /// <summary>Diagnostic code: other hosts cannot connect to the server.</summary>
     public const string Unreachable = "HA2161";
 
@@ -64,14 +61,6 @@ public static class MariadbInspection
     [
         "replicate-do-db", "replicate-ignore-db", "replicate-do-table", "replicate-ignore-table", "replicate-wild-do-table",
         "replicate-wild-ignore-table", "replicate-rewrite-db", "slave-skip-errors", "replica-skip-errors",
-    ];
-
-    private const string UnitDirectory = "/etc/systemd/system";
-
-    private static readonly string[] s_units =
-    [
-        .. DistributionTable.Mariadb.SelectMany(layout => (string?[])[layout.SocketUnit, $"{layout.Unit}.service"])
-            .OfType<string>().Distinct(),
     ];
 
     /// <inheritdoc cref="HostInspector"/>
@@ -110,7 +99,6 @@ public static class MariadbInspection
             findings.Add(new HostFinding(NoCopy, $"the database cannot be copied from or to this host to build a replica: {noCopy}", ""));
         }
 
-        findings.AddRange(Units());
         var layout = PackagedServer.LayoutOf(Distribution.Host, new HostReader());
         findings.AddRange(Address(configured, settings.ConfigFile ?? layout.Config));
         findings.AddRange(Socket(parameters, configured, layout));
@@ -216,27 +204,6 @@ public static class MariadbInspection
                 SafeText.Of($"local clients connect to {socket}, but the cluster will start the server with the socket {MariadbSettings.DefaultSocket}"),
                 SafeText.Of($"set the resource's 'socket' parameter to {socket}"))]
             : [];
-
-    private static IEnumerable<HostFinding> Units()
-    {
-        var enabled = !Directory.Exists(UnitDirectory) ? [] : Directory.GetDirectories(UnitDirectory, "*.wants")
-            .SelectMany(folder =>
-                s_units.Where(unit => new FileInfo(Path.Combine(folder, unit)).LinkTarget is not null))
-            .Distinct(StringComparer.Ordinal).ToList();
-        if (enabled.Count > 0)
-        {
-            yield return new HostFinding(
-                OtherStarter, $"systemd starts {string.Join(" and ", enabled)} outside the cluster's control, and a server started that way would accept writes even on a replica",
-                $"run 'systemctl disable --now {string.Join(' ', enabled)}', which also stops a server that systemd started");
-        }
-        else if (File.ReadLines("/proc/net/unix").Any(line => line.EndsWith(" @mariadb", StringComparison.Ordinal)))
-        {
-            // Only the socket unit creates this abstract socket.
-            yield return new HostFinding(
-                OtherStarter, "mariadb.socket is disabled but still listening, so systemd starts a server outside the cluster's control at the next connection",
-                "run 'systemctl stop mariadb.socket mariadb'");
-        }
-    }
 
     private static async Task<IEnumerable<HostFinding>> Events(
         MariadbSettings settings, ServerAccount account, MariadbDataDirectory files, ServerDialect dialect,

@@ -35,16 +35,34 @@ internal static class PackagedServer
     public static async Task<IEnumerable<(string Name, string Value)>> Parameters(
         MariadbLayout layout, IHostReader host, string? config, CancellationToken cancel)
     {
-        string[] arguments =
-            [.. config is null ? [] : (string[])[$"--defaults-file={config}"], "mysqld", "server", "mariadb", "mariadbd"];
-        var configured = (await host.Query("my_print_defaults", arguments, cancel) ?? "").Split('\n')
-            .Where(line => line.StartsWith("--", StringComparison.Ordinal)).ToList();
-        var data = MariadbPrograms.ValueOf(configured, "datadir") is ['/', _, ..] path ? path.TrimEnd('/') : null;
+        var configured = await Options(host, config, cancel);
         (string Name, string Value, string Default)[] found =
         [
-            ("datadir", data ?? MariadbSettings.DefaultData, MariadbSettings.DefaultData),
+            ("datadir", DataOf(configured), MariadbSettings.DefaultData),
             ("socket", SocketOf(layout, configured), MariadbSettings.DefaultSocket),
         ];
         return found.Where(one => one.Value != one.Default).Select(one => (one.Name, one.Value));
     }
+
+    /// <summary>Returns the packaged units, unless they run another server with its own data and port.</summary>
+    public static async Task<IEnumerable<string>> UnitsOf(MariadbSettings? settings, IHostReader host)
+    {
+        var configured = await Options(host, config: null, CancellationToken.None);
+        return settings is null || (host.Resolve(DataOf(configured)) != host.Resolve(settings.Data)
+            && (MariadbPrograms.ValueOf(configured, "port") ?? "3306") != $"{settings.Port}")
+            ? []
+            : DistributionTable.Mariadb.SelectMany(layout => (string?[])[layout.SocketUnit, $"{layout.Unit}.service"])
+                .OfType<string>().Distinct();
+    }
+
+    private static async Task<List<string>> Options(IHostReader host, string? config, CancellationToken cancel)
+    {
+        string[] arguments =
+            [.. config is null ? [] : (string[])[$"--defaults-file={config}"], "mysqld", "server", "mariadb", "mariadbd"];
+        return (await host.Query("my_print_defaults", arguments, cancel) ?? "").Split('\n')
+            .Where(line => line.StartsWith("--", StringComparison.Ordinal)).ToList();
+    }
+
+    private static string DataOf(List<string> configured) =>
+        MariadbPrograms.ValueOf(configured, "datadir") is ['/', _, ..] path ? path.TrimEnd('/') : MariadbSettings.DefaultData;
 }

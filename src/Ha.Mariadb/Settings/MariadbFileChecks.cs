@@ -20,13 +20,6 @@ internal static class MariadbFileChecks
                     + "the server can read all changes", "run 'ha secret set replicator', and set replication_password = \"secret://replicator\"", diagnostics);
             }
 
-            if (primitive.Parameters.FindFirst("when_alone") is null && Witnesses.OtherNodes(configuration).Count == 2)
-            {
-                DatabaseFileChecks.Warn(
-                    "HA2165", primitive.Origin, $"'{primitive.Id}': with two nodes, every commit is blocked while one of the nodes is down, because no replica can acknowledge the commit",
-                    "set when_alone = go-on to continue without a replica, or set when_alone = wait to keep this behavior and silence the warning", diagnostics);
-            }
-
             DatabaseFileChecks.CheckWhenAlone(configuration, primitive, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }

@@ -52,7 +52,7 @@ public sealed record MariadbSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected",
+                ShortDescription = "Whether commits block (wait) or continue (go-on) when no replica is connected. With two servers, the default is go-on",
             },
             new AgentParameter
             {

@@ -172,7 +172,8 @@ public static class NextRuleChange
         ];
     }
 
-    private static string? AttributeOf(Cib cib, string node, string name) => name switch
+    /// <summary>Returns the value that a rule sees for a node attribute.</summary>
+    internal static string? AttributeOf(Cib cib, string node, string name) => name switch
     {
         "#uname" => node,
         "#kind" => "cluster",

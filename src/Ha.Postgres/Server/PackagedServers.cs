@@ -43,15 +43,18 @@ internal sealed partial class PackagedServers(Distribution distribution, string 
         Installed().FirstOrDefault(layout => DataOf(layout) == data?.TrimEnd('/')) ?? Installed().FirstOrDefault()
         ?? distribution.Postgres[0] with { Package = distribution.Postgres[0].DefaultPackage };
 
-    /// <summary>Returns the packaged units that start the server with the given files, if they are enabled.</summary>
+    /// <summary>Returns the packaged units that would start the server with the given files. A host can get its
+    /// packages later, so they need not be installed.</summary>
     public IEnumerable<string> UnitsOf(string data, string? config)
     {
-        // Debian's unit starts only the clusters whose start.conf says "auto".
-        var isAutomatic = config is not null
-            && LinesOf(Path.Combine(Path.GetDirectoryName(config) ?? "/", "start.conf")).Any(line => line.Trim() == "auto");
-        return Installed()
+        var debian = $"{root}{DistributionTable.DebianPostgres.Configurations}/";
+        var instances = Configs()
+            .Where(file => PostgresPrograms.IsSameDirectory(Setting(file, "data_directory") ?? file, data))
+            .Append(config ?? "").Where(file => file.StartsWith(debian, StringComparison.Ordinal))
+            .Select(file => $"{DistributionTable.DebianPostgres.Unit}@{VersionOf(file)}-{NameOf(file)}");
+        return s_layouts.Select(one => one.Layout)
             .Where(layout => layout.Configurations is null && PostgresPrograms.IsSameDirectory(DataOf(layout), data))
-            .Concat(isAutomatic ? [DistributionTable.DebianPostgres] : []).Select(layout => layout.Unit);
+            .Select(layout => layout.Unit).Concat(instances).Distinct().Select(unit => $"{unit}.service");
     }
 
     /// <summary>Completes the paths that the administrator has given. A path stays null if it is unknown or

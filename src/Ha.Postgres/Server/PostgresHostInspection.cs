@@ -151,26 +151,16 @@ public static class PostgresHostInspection
                 OtherStarter, $"systemd starts {unit} at boot, and Patroni could then start or promote this server outside the cluster's control",
                 $"if Patroni manages this database, pause Patroni, and run 'systemctl disable --now {unit}' and 'systemctl mask {unit}'"));
 
-    /// <summary>Returns a finding for each unit of the distribution that starts PostgreSQL at boot.</summary>
+    /// <summary>Returns a finding for each enabled unit that may start this server, and that has no guard. An
+    /// administrator's own units for PGDG's packages are usually named like the packaged one.</summary>
     internal static IEnumerable<HostFinding> OwnUnits(
-        string directory, PostgresSettings settings, PackagedServers packaged)
-    {
-        if (!Directory.Exists(directory))
-        {
-            return [];
-        }
-
-        // An administrator's own units for PGDG's packages are usually named like the packaged one.
-        string[] patterns =
-        [
-            .. packaged.UnitsOf(settings.Data, settings.ConfigFile).Select(unit => $"{unit}.service"),
-            .. settings.ConfigFile is null ? (string[])["postgresql-*.service"] : [],
-        ];
-        return patterns.SelectMany(pattern => Directory.GetFileSystemEntries(directory, pattern)).Distinct()
-            .Select(path => SafeText.Of(Path.GetFileName(path))).Select(unit => new HostFinding(
-                OtherStarter, $"systemd starts {unit} at boot, so a former primary could accept writes outside the cluster's control",
-                $"run 'systemctl disable {unit}'"));
-    }
+        string directory, PostgresSettings settings, PackagedServers packaged) =>
+        !Directory.Exists(directory) || settings.ConfigFile is not null ? []
+            : Directory.GetFileSystemEntries(directory, "postgresql-*.service")
+                .Select(path => SafeText.Of(Path.GetFileName(path))).Except(packaged.UnitsOf(settings.Data, null))
+                .Select(unit => new HostFinding(
+                    OtherStarter, $"systemd starts {unit} at boot. If that is this server, a former primary could accept writes outside the cluster's control",
+                    $"run 'systemctl disable {unit}'"));
 
     /// <summary>Returns a finding if the server would not find its configuration, or would open other data.</summary>
     internal static HostFinding[] ConfigFile(PostgresSettings settings, PackagedServers packaged)

@@ -52,7 +52,7 @@ public sealed record PostgresSettings
             new AgentParameter
             {
                 Name = "when_alone", Type = "select", Default = "wait", Words = ["wait", "go-on"],
-                ShortDescription = "Whether commits block (wait) or continue (go-on) when too few standbys are connected",
+                ShortDescription = "Whether commits block (wait) or continue (go-on) when too few standbys are connected. With two servers, the default is go-on",
             },
             new AgentParameter { Name = "max_loss", Type = "integer", ShortDescription = "The maximum amount of WAL, in bytes, that a failover may lose when commits do not wait for a standby" },
             new AgentParameter

@@ -29,9 +29,16 @@ public sealed class HostAgents(
     /// <summary>Finds out which parameters an OCF agent can reload; null to restart after every change.</summary>
     public ReloadSupport? Reloads { get; init; }
 
+    /// <summary>Returns true if a resource gets the <see cref="AgentDefaults"/> of a pair.</summary>
+    public Func<string, bool> IsPair { get; init; } = static _ => false;
+
     /// <inheritdoc/>
     public async Task<AgentResult> Run(AgentRequest request, CancellationToken cancel)
     {
+        request = request with
+        {
+            Parameters = AgentDefaults.AddTo(request.Agent, request.Parameters, () => IsPair(request.ResourceId)),
+        };
         if (request.Agent.Class is "stonith")
         {
             return await RunWith(request, cancel);

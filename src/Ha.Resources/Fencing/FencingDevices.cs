@@ -147,8 +147,10 @@ public static class FencingDevices
     /// Stopped.</summary>
     public static IEnumerable<Primitive> All(Configuration configuration) => DeviceTargets.Enabled(configuration);
 
-    /// <summary>Returns a device's parameters, merged from all of its attribute sets.</summary>
-    public static ValueMap<string> ParametersOf(Primitive device) => device.Parameters.EffectiveValues();
+    /// <summary>Returns a device's parameters, merged from all of its attribute sets and its
+    /// <see cref="AgentDefaults"/>.</summary>
+    public static ValueMap<string> ParametersOf(Primitive device) =>
+        AgentDefaults.AddTo(device.Agent, device.Parameters.EffectiveValues());
 
     /// <summary>True if a device lists the node as a target, or does not restrict its targets.</summary>
     public static bool CanFence(Primitive device, string target) => DeviceTargets.Contains(device, target);

@@ -80,7 +80,7 @@ internal sealed class ServicePorts(
                 Digests = service.Program,
             })
         {
-            IsRunning = host.Truth.Running.Contains(primitive.Id),
+            IsRunning = primitive.Agent is { Class: "systemd" } && host.Truth.Running.Contains(primitive.Id),
         },
     });
 

@@ -144,6 +144,14 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_cluster_is_dissolved_while_its_resources_keep_running()
+    {
+        await _cluster.Ok("n2", "cluster dissolve --keep-running --yes");
+        Eventually.True(() => ((string[])["n1", "n2", "n3"]).All(node => !File.Exists($"{_cluster.Root}/{node}/etc/nodes.conf")));
+        Assert.Equal(["start n1 first"], _cluster.Operations);
+    }
+
+    [Fact]
     public async Task A_cluster_is_readdressed_left_dissolved_and_restored()
     {
         await _cluster.SetSecret("n1", "not-in-the-log", "other");

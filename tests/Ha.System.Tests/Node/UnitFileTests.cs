@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ha.Resources.Agents.Systemd;
 using Ha.Tests.Tidy;
 
 namespace Ha.Tests.Node;
@@ -60,6 +61,27 @@ public sealed class UnitFileTests
         Assert.Equal(0, generator.ExitCode);
         Assert.Equal(isBound, File.Exists(Path.Combine(units, "ha.service.d/corosync.conf")));
         Assert.Equal(isBound, new FileInfo(Path.Combine(units, "corosync.service.wants/ha.service")).LinkTarget is not null);
+        Directory.Delete(root, recursive: true);
+    }
+
+    [Fact]
+    public async Task Each_listed_unit_gets_the_condition_of_its_permit()
+    {
+        var root = Directory.CreateTempSubdirectory().FullName;
+        var output = Directory.CreateDirectory($"{root}/out").FullName;
+        Directory.CreateDirectory($"{root}/etc/ha");
+        string[] units = ["-.mount", @"a\x2db@1.service", "db.socket"];
+        await File.WriteAllTextAsync(root + UnitGuard.ListFile, UnitGuard.ListOf([.. units, "../x.service", "a b.service"]));
+        using var generator =
+            Process.Start(Path.Combine(SourceTree.Root, "deploy/systemd/ha-units"), [output, output, output, root]);
+        await generator.WaitForExitAsync();
+
+        Assert.Equal(0, generator.ExitCode);
+        Assert.Equal(
+            units.Select(unit => $"[Unit] ConditionPathExists={UnitGuard.PermitOf("/run", unit)}"
+                + (unit == units[1] ? " [Service] Restart=no" : "")),
+            Directory.GetFiles(root, "*.conf", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
+                .Select(path => string.Join(' ', File.ReadLines(path).Where(line => line[0] != '#'))));
         Directory.Delete(root, recursive: true);
     }
 

@@ -35,8 +35,9 @@ public sealed class RedisIncidentTests
         using var farm = await RedisFarm.Prepare("n1", "n2");
         farm.Parameters["when_alone"] = "go-on";
         await farm.StartAll("n1", "n2");
+        await IsRecorded(farm, "n1 n1 1");
         await farm.Done("n2", "stop");
-        await farm.Ask("n1", "config set appendfsync always", "set alone 1");
+        Assert.Equal("OK OK", await farm.Ask("n1", "config set appendfsync always", "set alone 1"));
         await farm.Until("the saved position", async () => (await farm.Ask("n1", "info replication")).Contains(
             $"master_repl_offset:{Saved(farm, "n1/ha-offset").Lsn}", StringComparison.Ordinal));
         await farm.Kill("n1");
@@ -45,6 +46,43 @@ public sealed class RedisIncidentTests
         await farm.Done("n1", "start");
         await farm.Done("n1", "promote");
         await farm.Answers("n2", "1", "get alone");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task A_replica_that_was_cut_off_while_the_primary_wrote_alone_is_not_promoted()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        farm.Parameters["when_alone"] = "go-on";
+        await farm.StartAll("n1", "n2");
+        await IsRecorded(farm, "n1 n1 1");
+        Assert.Contains("min_slaves_good_slaves:1", await farm.Ask("n1", "info replication"), StringComparison.Ordinal);
+        farm.Signal("n2", "STOP");
+        await farm.Ask("n1", "config set appendfsync always", "client kill type replica");
+        await farm.Answers("n1", "OK", "set alone 1");
+        Assert.Equal("n1 -", farm.Cluster.Option("ha-record-redis-connected-db"));
+        await farm.Kill("n1");
+        farm.Signal("n2", "CONT");
+        await farm.Reports("n2", "n1 has accepted writes while no replica was connected");
+        Assert.Equal(1, (await farm.Order("n2", "promote")).Code);
+
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        await farm.Answers("n2", "1", "get alone");
+        await IsRecorded(farm, "n1 n1 2");
+    }
+
+    [Fact, Requires(Need.Redis)]
+    public async Task The_append_only_file_is_turned_on_and_a_stop_still_saves_the_snapshot_that_the_package_loads()
+    {
+        using var farm = await RedisFarm.Prepare("n1", "n2");
+        farm.Parameters["appendonly"] = "true";
+        farm.Configure("n1", "appendonly no");
+        await farm.StartAll("n1", "n2");
+        Assert.Contains("aof_enabled:1", await farm.Ask("n1", "info persistence"), StringComparison.Ordinal);
+        await farm.Answers("n1", "OK", "set a 1");
+        await farm.Done("n1", "stop");
+        await farm.StartByHand("n1");
+        await farm.Answers("n1", "1", "get a");
     }
 
     [Fact, Requires(Need.Redis)]
@@ -316,4 +354,7 @@ public sealed class RedisIncidentTests
         await farm.Done("n1", "start");
         await farm.Done("n2", "start");
     }
+
+    private static Task IsRecorded(RedisFarm farm, string text) => farm.Until(
+        $"the record '{text}'", () => Task.FromResult(farm.Cluster.Option("ha-record-redis-connected-db") == text));
 }

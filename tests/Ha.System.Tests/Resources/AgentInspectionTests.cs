@@ -39,7 +39,7 @@ public sealed class AgentInspectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_unit_that_systemd_starts_by_itself_is_a_warning()
+    public async Task An_enabled_unit_is_no_warning()
     {
         await using var systemd = new StandInSystemd();
         systemd.Units["web.service"] = new StandInUnit { FileState = "enabled" };
@@ -47,31 +47,24 @@ public sealed class AgentInspectionTests : IDisposable
         var inspected = await AgentInspection.Of(
             read, new NodeSettings { RunDirectory = systemd.Folder }, checksHost: true, CancellationToken.None);
         Assert.False(inspected.HasErrors);
-        var warning = Assert.Single(inspected.Diagnostics, item => item.Code == "HA2129");
-        Assert.Equal(
-            "'web': systemd starts web.service at boot, outside the cluster's control. Run 'systemctl disable --now web.service' on every node. "
-            + "Omit --now on a node where the cluster already runs the service, because --now stops it",
-            warning.Message);
+        Assert.DoesNotContain(inspected.Diagnostics, item => item.Code == "HA2129");
     }
 
     [Fact]
-    public async Task A_unit_that_runs_nothing_or_that_a_socket_starts_is_a_warning()
+    public async Task A_unit_that_runs_nothing_is_a_warning()
     {
         await using var systemd = new StandInSystemd();
         systemd.Units["db.service"] = new StandInUnit
         {
             Oneshot = "/bin/true",
             Parts = ["db@main.service"],
-            TriggeredBy = ["db.socket"],
         };
-        systemd.Units["db.socket"] = new StandInUnit { Active = "active" };
         var inspected = await AgentInspection.Of(
             ClusterFileReader.ReadText("resources.db { agent = \"systemd:db\" }"),
             new NodeSettings { RunDirectory = systemd.Folder }, checksHost: true, CancellationToken.None);
-        Assert.Collection(
-            inspected.Diagnostics.Where(item => item.Code == "HA2129"),
-            item => Assert.EndsWith(": systemd:db@main", item.Message, StringComparison.Ordinal),
-            item => Assert.EndsWith(". Run 'systemctl disable --now db.socket' on every node", item.Message, StringComparison.Ordinal));
+        Assert.EndsWith(
+            ": systemd:db@main", Assert.Single(inspected.Diagnostics, item => item.Code == "HA2129").Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]

@@ -37,8 +37,6 @@ internal sealed class StandInUnit
 
     public string[] TriggeredBy { get; set; } = [];
 
-    public string[] WantedBy { get; set; } = [];
-
     public string[] Parts { get; set; } = [];
 
     /// <summary>What a oneshot that stays active runs; null for another type.</summary>
@@ -320,7 +318,7 @@ internal sealed class StandInSystemd : IAsyncDisposable
                 ("ConditionTimestamp", new DbusValue.Number('t', 1)),
                 ("Job", new DbusValue.Structure([DbusValue.Of(unit.Job), DbusValue.PathOf(JobPath(unit.Job))])),
                 ("DropInPaths", Texts(unit.DropIns)), ("Id", DbusValue.Of(unit.Name)),
-                ("TriggeredBy", Texts(unit.TriggeredBy)), ("WantedBy", Texts(unit.WantedBy)),
+                ("TriggeredBy", Texts(unit.TriggeredBy)),
                 ("ConsistsOf", Texts(unit.Parts)),
             ]
             :

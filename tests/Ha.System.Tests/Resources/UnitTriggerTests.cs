@@ -34,6 +34,33 @@ public sealed class UnitTriggerTests
     }
 
     [Fact]
+    public async Task A_unit_has_its_permit_only_while_it_runs_here()
+    {
+        await using var systemd = Database();
+        using var agent = new SystemdAgent(systemd.Folder) { IsUnmanaged = _ => false };
+        var permit = Path.Combine(systemd.Folder, "ha-allows-db.service");
+        var (carryOut, hadPermit) = (systemd.OnJob, false);
+        systemd.OnJob = (method, unit, job) =>
+        {
+            hadPermit |= (method, unit) is ("StartUnit", "db.service") && File.Exists(permit);
+            carryOut(method, unit, job);
+        };
+        await Run(agent, "db", "start");
+        Assert.True(hadPermit);
+
+        // As after an upgrade from a release without permits.
+        File.Delete(permit);
+        await Run(agent, "db", "monitor");
+        Assert.True(File.Exists(permit));
+        await Run(agent, "db", "stop");
+        Assert.False(File.Exists(permit));
+
+        await File.WriteAllTextAsync(permit, "");
+        await Run(agent, "db", "monitor");
+        Assert.False(File.Exists(permit));
+    }
+
+    [Fact]
     public async Task A_socket_that_the_cluster_runs_itself_is_left_alone()
     {
         await using var systemd = Database();

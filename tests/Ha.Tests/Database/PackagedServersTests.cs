@@ -52,16 +52,21 @@ public sealed class PackagedServersTests : IDisposable
         Assert.Equal(Rooted(expected), HostWith(files).BinDirectoryOf(version));
 
     [Theory]
-    [InlineData("usr/bin/postgres>|on/postgresql.service>", "~/var/lib/pgsql/data", "", "postgresql.service")]
-    [InlineData("usr/bin/postgres>|on/postgresql.service>", "~/other", "", "")]
-    [InlineData("usr/pgsql-16/bin/postgres>|on/postgresql-16.service>", "~/var/lib/pgsql/16/data", "", "postgresql-16.service")]
-    [InlineData("c/start.conf>auto|on/postgresql.service>", "~/d", "~/c/postgresql.conf", "postgresql.service")]
-    [InlineData("c/start.conf>manual|on/postgresql.service>", "~/d", "~/c/postgresql.conf", "")]
-    [InlineData("usr/lib/postgresql/15/bin/postgres>|on/postgresql.service>", "~/d", "", "")]
-    public void An_enabled_unit_is_reported_if_it_starts_this_server(
-        string files, string data, string config, string expected)
+    [InlineData("usr/bin/postgres>", "~/var/lib/pgsql/data", null, "postgresql.service")]
+    [InlineData("usr/bin/postgres>", "~/other", null, "")]
+    [InlineData("nothing>", "~/var/lib/pgsql/16/data", null, "postgresql-16.service")]
+    [InlineData("nothing>", "~/d", "~/etc/postgresql/17/shop/postgresql.conf", "postgresql@17-shop.service")]
+    [InlineData("etc/postgresql/15/a/postgresql.conf>data_directory = '~/d'|etc/postgresql/15/b/postgresql.conf>data_directory = '~/e'",
+        "~/d", "~/own.conf", "postgresql@15-a.service")]
+    public void Only_the_units_that_start_this_server_are_guarded(
+        string files, string data, string? config, string expected) => Assert.Equal(
+        expected, string.Join(' ', HostWith(files).UnitsOf(Rooted(data), config is null ? null : Rooted(config))));
+
+    [Theory]
+    [InlineData("on/postgresql-16.service>", ""), InlineData("on/postgresql-shop.service>", "postgresql-shop.service")]
+    public void An_enabled_unit_without_a_guard_is_reported(string files, string expected)
     {
-        var parameters = ValueMap<string>.Empty.SetItem("pgdata", Rooted(data)).SetItem("config", Rooted(config));
+        var parameters = ValueMap<string>.Empty.SetItem("pgdata", Rooted("~/var/lib/pgsql/16/data"));
         var settings = PostgresSettings.Read(parameters).Settings!;
         var findings = PostgresHostInspection.OwnUnits($"{_root}/on", settings, HostWith(files));
         Assert.Equal(expected, string.Concat(findings.Select(one => one.Text.Split(' ')[2])));

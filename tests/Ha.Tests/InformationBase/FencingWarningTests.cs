@@ -19,8 +19,8 @@ public sealed class FencingWarningTests
     [InlineData("agent = fence_zvmip", "HA2192")]
     [InlineData("agent = fence_skalar", "HA2192")]
     [InlineData("agent = fence_crosslink", "HA2136")]
-    [InlineData("agent = fence_gce", "HA2130")]
-    [InlineData("agent = fence_gce, params.method = onoff", "")]
+    [InlineData("agent = fence_gce", "")]
+    [InlineData("agent = fence_gce, params.method = cycle", "HA2130")]
     [InlineData("agent = fence_compute", "HA2136")]
     public void An_agent_that_may_leave_the_node_running_is_reported(string device, string expected) =>
         Assert.Equal(expected, Codes($"nodes {{ a.id = 1, b.id = 2 }}\nfencing.f {{ {device} }}"));

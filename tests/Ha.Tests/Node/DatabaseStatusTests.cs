@@ -165,19 +165,6 @@ public sealed class DatabaseStatusTests
     }
 
     [Theory]
-    [InlineData("", true)]
-    [InlineData("resources.db.params.when_alone = wait", false)]
-    [InlineData("nodes.n3.id = 3", false)]
-    public void Two_MariaDB_nodes_are_warned_that_commits_block(string more, bool isWarned)
-    {
-        var file = ClusterFileReader.Read(
-            [("cluster.conf", System.Text.Encoding.UTF8.GetBytes(Database + more))], new NoHoconFiles(),
-            new HoconEnvironment(new HashSet<string>(), _ => null), BuiltInAgents.Catalog.Validation);
-        Assert.NotNull(file.Configuration);
-        Assert.Equal(isWarned, file.Diagnostics.Any(item => item.Code == "HA2165"));
-    }
-
-    [Theory]
     [InlineData("max_lag = 1m", 0)]
     [InlineData("max_lag = 900s", 1)]
     [InlineData("silence_timeout = 500ms", 1)]

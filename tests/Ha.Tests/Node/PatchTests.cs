@@ -76,17 +76,14 @@ public sealed class PatchTests
         Assert.Equal("n2 was reset or rebooted before the command had finished", PatchLock.Of(_world.Cib)?.Error);
     }
 
-    [Theory]
-    [InlineData(true, "n2")]
-    [InlineData(false, "n1 n2")]
-    public void A_service_that_a_package_starts_is_stopped_only_on_the_patched_node(bool isPatching, string stopped)
+    [Fact]
+    public void A_service_that_a_package_starts_is_stopped_only_on_the_patched_node()
     {
-        _world.Apply(PatchLock.Replace(_world.Cib, isPatching ? PatchLock.Of(_world.Cib) : null, ""));
         _world.Do("run web on n2", "");
         _world.Apply(new CibChange.Cleanup("web", "n2", ""));
 
         var stops = _world.Do("settle", "").Split('\n').Where(line => line.StartsWith("stop web ", StringComparison.Ordinal));
-        Assert.Equal(stopped, string.Join(' ', stops.Select(line => line.Split(' ')[2]).Order()));
+        Assert.Equal("n2", string.Join(' ', stops.Select(line => line.Split(' ')[2]).Order()));
     }
 
     [Fact]

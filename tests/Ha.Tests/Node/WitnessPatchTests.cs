@@ -114,17 +114,6 @@ public sealed class WitnessPatchTests
     }
 
     [Fact]
-    public void A_witnesss_lock_does_not_change_how_a_second_copy_is_recovered()
-    {
-        Publish("start 1 a/1 600 - - ");
-        _world.Apply(new CibChange.Cleanup("web", "n1", ""));
-        _world.Do("run web on n1; settle until probe web n1");
-        Assert.Equal(
-            ["n1", "n2"],
-            _world.Plan.Graph.Actions.Where(one => one is { ResourceId: "web", Task: "stop" }).Select(one => one.Node).Order());
-    }
-
-    [Fact]
     public void A_witness_may_not_patch_another_node()
     {
         Assert.Equal(ExitCode.NotPermitted, Decide("n3", new(ProcedureRequest.Cancel, "node-patch/n2")).Code);

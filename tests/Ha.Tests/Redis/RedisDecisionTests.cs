@@ -173,7 +173,7 @@ public sealed class RedisDecisionTests
     [InlineData("protected-mode no|appendonly yes", "", "")]
     [InlineData("appendonly yes", "", "HA2174 without")]
     [InlineData("requirepass y|appendonly yes", "x", "HA2174 requirepass")]
-    [InlineData("requirepass x|appendonly no|cluster-enabled yes", "x", "HA2174 cluster-enabled HA2175 appendonly")]
+    [InlineData("requirepass x|appendonly no|cluster-enabled yes", "x", "HA2174 cluster-enabled")]
     [InlineData("include /more|appendonly yes", "a b", "")]
     [InlineData("aclfile /users|appendonly yes", "x", "")]
     [InlineData("requirepass x|appendonly yes|rename-command config \"\"|rename-command KEYS x", "x", "HA2174 rename-command")]

@@ -55,20 +55,20 @@ public sealed class DistributionTests
 
     // A file is PATH>TEXT, a link is PATH=>TARGET, and !>TEXT is what the MariaDB configuration sets.
     [Theory]
-    [InlineData(Debian12, "mariadb", "", "", "'apt install mariadb-server mariadb-backup'.*--now mariadb.socket mariadb'.*50-server.cnf")]
-    [InlineData(Ubuntu, "mariadb", "/lib/systemd/system/mysql.service>|!>--socket=/var/run/mysqld/mysqld.sock", "", "'apt install mysql-server'.*--now mysql'.*mysqld.cnf")]
-    [InlineData(Rhel9, "mariadb", "", "socket=/var/lib/mysql/mysql.sock", "'dnf install mariadb-server mariadb-backup'.*--now mariadb'.*start mariadb'.*/etc/my.cnf.d/mariadb-server.cnf")]
-    [InlineData(Rhel9, "mariadb", "/usr/lib/systemd/system/mysqld.service>|!>--datadir=/srv/my/\n--socket=/srv/my/s", "datadir=/srv/my socket=/srv/my/s", "'dnf install mysql-server'.*--now mysqld'")]
+    [InlineData(Debian12, "mariadb", "", "", "'apt install mariadb-server mariadb-backup'.*stop mariadb.socket mariadb'.*50-server.cnf")]
+    [InlineData(Ubuntu, "mariadb", "/lib/systemd/system/mysql.service>|!>--socket=/var/run/mysqld/mysqld.sock", "", "'apt install mysql-server'.*stop mysql'.*mysqld.cnf")]
+    [InlineData(Rhel9, "mariadb", "", "socket=/var/lib/mysql/mysql.sock", "'dnf install mariadb-server mariadb-backup'.*stop mariadb'.*start mariadb'.*/etc/my.cnf.d/mariadb-server.cnf")]
+    [InlineData(Rhel9, "mariadb", "/usr/lib/systemd/system/mysqld.service>|!>--datadir=/srv/my/\n--socket=/srv/my/s", "datadir=/srv/my socket=/srv/my/s", "'dnf install mysql-server'.*stop mysqld'")]
     [InlineData(Alma8, "mariadb", "/usr/lib/systemd/system/mysqld.service>|/usr/lib/systemd/system/mariadb.service>", "socket=/var/lib/mysql/mysql.sock", "mariadb-backup' .first select version 10.11")]
     [InlineData(Sles15, "mariadb", "", "socket=/run/mysql/mysql.sock", "'zypper install mariadb'.*/etc/my.cnf")]
-    [InlineData(Debian12, "redis", "", "", "'apt install redis-server'.*--now redis-server'")]
+    [InlineData(Debian12, "redis", "", "", "'apt install redis-server'.*stop redis-server'")]
     [InlineData(Debian12, "redis", "/usr/local/bin/valkey-server>", "", "requirepass")]
-    [InlineData(Debian13, "redis", "/usr/bin/valkey-server>|/etc/valkey/valkey.conf>dir /srv/v/", "datadir=/srv/v", "--now valkey-server'.*/etc/valkey/valkey.conf")]
-    [InlineData(Alma8, "redis", "/usr/bin/redis-server>|/etc/redis.conf>dir /var/lib/redis", "", "--now redis'.* /etc/redis.conf")]
-    [InlineData(Rhel9, "redis", "/usr/bin/redis-server>|/etc/redis/redis.conf>dir ./", "", "'dnf install redis'.*--now redis'.*/etc/redis/redis.conf")]
-    [InlineData(Oracle10, "redis", "/usr/bin/valkey-server>", "", "'dnf install valkey'.*--now valkey'")]
-    [InlineData(Fedora, "redis", "/usr/bin/valkey-server>|/usr/bin/redis-server=>/usr/bin/valkey-server", "program=/usr/bin/valkey-server", "--now valkey'")]
-    [InlineData(Sles15, "redis", "/usr/sbin/redis-server>", "config=/etc/redis/default.conf datadir=/var/lib/redis/default", "--now redis@default'.*cp -a /etc/redis/default.conf.example")]
+    [InlineData(Debian13, "redis", "/usr/bin/valkey-server>|/etc/valkey/valkey.conf>dir /srv/v/", "datadir=/srv/v", "stop valkey-server'.*/etc/valkey/valkey.conf")]
+    [InlineData(Alma8, "redis", "/usr/bin/redis-server>|/etc/redis.conf>dir /var/lib/redis", "", "stop redis'.* /etc/redis.conf")]
+    [InlineData(Rhel9, "redis", "/usr/bin/redis-server>|/etc/redis/redis.conf>dir ./", "", "'dnf install redis'.*stop redis'.*/etc/redis/redis.conf")]
+    [InlineData(Oracle10, "redis", "/usr/bin/valkey-server>", "", "'dnf install valkey'.*stop valkey'")]
+    [InlineData(Fedora, "redis", "/usr/bin/valkey-server>|/usr/bin/redis-server=>/usr/bin/valkey-server", "program=/usr/bin/valkey-server", "stop valkey'")]
+    [InlineData(Sles15, "redis", "/usr/sbin/redis-server>", "config=/etc/redis/default.conf datadir=/var/lib/redis/default", "stop redis@default'.*cp -a /etc/redis/default.conf.example")]
     public async Task A_database_recipe_follows_the_installed_server(
         string release, string recipe, string files, string parameters, string steps)
     {

@@ -229,7 +229,7 @@ public sealed class RoutedAddressTests
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.255, cidr_netmask = 31 }""", "")]
     [InlineData("""agent = "ocf:heartbeat:awsvip" """, "HA2188")]
     [InlineData("""agent = "ocf:heartbeat:awsvip", op.monitor { interval = 20s, on-fail = ignore }""", "")]
-    [InlineData("""agent = "ocf:heartbeat:dnsupdate" """, "HA2188 HA2188 HA2189")]
+    [InlineData("""agent = "ocf:heartbeat:dnsupdate" """, "HA2188 HA2188")]
     public void A_file_is_checked_for_harmful_settings(string resource, string codes)
     {
         var file = ClusterFileReader.ReadText(

@@ -111,6 +111,11 @@ internal static class LeaveCommand
                 + "After 'ha cluster recover' on another node, stop ha on all former nodes first. To stay, if the other nodes still list this host, run 'systemctl start ha'.");
         }
 
+        if (await GuardedUnits.FreeAll() is [_, ..] problem)
+        {
+            return call.Fail(ExitCode.Failed, $"Cannot free the cluster's systemd units ({problem}). Fix that and repeat the command.");
+        }
+
         var (directory, error) = ClusterState.MoveAside(settings, "left");
         if (error.Length > 0)
         {

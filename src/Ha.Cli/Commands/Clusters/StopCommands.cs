@@ -27,15 +27,14 @@ internal static class StopCommands
         command.Add(yes);
         var cancel = new Option<bool>("--cancel") { Description = "Cancel a cluster stop that is running or has failed, and start the resources again" };
         command.Add(wait);
-        if (!isDissolving)
-        {
-            command.Add(cancel);
-        }
-
+        var keep = new Option<bool>("--keep-running") { Description = "Leave the resources running where they are" };
+        command.Add(isDissolving ? keep : cancel);
+        ClusterStop KindOf(ParseResult parsed) =>
+            !isDissolving ? ClusterStop.Stop : parsed.GetValue(keep) ? ClusterHandBack.Kind : ClusterStop.Dissolve;
         return MemberSession.Run(
             command,
             (session, parsed) => !isDissolving && parsed.GetValue(cancel) ? Cancel(session)
-                : Run(session, isDissolving, parsed.GetValue(yes), Arguments.Duration(parsed.GetValue(wait))),
+                : Run(session, KindOf(parsed), parsed.GetValue(yes), Arguments.Duration(parsed.GetValue(wait))),
             allowsCorosync: !isDissolving);
     }
 
@@ -47,13 +46,15 @@ internal static class StopCommands
             : session.Done($"{(session.IsDryRun ? "Would cancel" : "Canceled")} 'ha cluster stop'. {answer.Text}");
     }
 
-    private static async Task<int> Run(MemberSession session, bool isDissolving, bool isConfirmed, TimeSpan? wait)
+    private static async Task<int> Run(MemberSession session, ClusterStop kind, bool isConfirmed, TimeSpan? wait)
     {
-        var call = session.Call;
+        var (call, isDissolving) = (session.Call, kind != ClusterStop.Stop);
+        var steps = isDissolving && HandBackSteps.Of(session.Cib, kind is ClusterHandBack).ToList() is [_, ..] lines
+            ? $"\nTo run the services without the cluster:\n{string.Join('\n', lines)}\n" : "";
         var client = new ProcedureClient(call, session.Cancel) { CancelsOnInterrupt = true };
         var request = new ProcedureRequest(
-            ProcedureRequest.Start, (isDissolving ? ClusterStop.Dissolve : ClusterStop.Stop).Name, DryRun: true,
-            Yes: true, session.Reason, ProcedureClient.SecondsOf(wait));
+            ProcedureRequest.Start, kind.Name, DryRun: true, Yes: true, session.Reason,
+            ProcedureClient.SecondsOf(wait));
         var (answer, error) = await client.Send(request);
         if (error is { Code: ExitCode.NoQuorum })
         {
@@ -62,7 +63,7 @@ internal static class StopCommands
 
         if (answer is null || session.IsDryRun)
         {
-            return answer is null ? call.Fail(error!) : session.Done(answer.Text);
+            return answer is null ? call.Fail(error!) : session.Done(answer.Text + steps);
         }
 
         if (!isConfirmed && !SetupSteps.IsConfirmed(call, answer.Text))
@@ -72,10 +73,10 @@ internal static class StopCommands
 
         (answer, error) = await client.Send(request with { DryRun = false });
         (var last, error) = answer is null ? new(null, error) : await client.Follow(answer.Procedure);
-        return last is null ? call.Fail(error!) : await AwaitExit(session, isDissolving);
+        return last is null ? call.Fail(error!) : await AwaitExit(session, isDissolving, steps.TrimEnd());
     }
 
-    private static async Task<int> AwaitExit(MemberSession session, bool isDissolving)
+    private static async Task<int> AwaitExit(MemberSession session, bool isDissolving, string steps)
     {
         var (call, list, settings) = (session.Call, session.NodeList, session.Settings);
         List<string> running = [];
@@ -91,7 +92,8 @@ internal static class StopCommands
         return !await SetupSteps.WaitUntil(HaveExited, s_exitTimeout, session.Cancel)
             ? call.Fail(ExitCode.TimedOut, $"ha is still running on {string.Join(", ", running)}, or has started again. Check 'ha status' there, and run 'systemctl stop ha' to finish the stop.")
             : session.Done(isDissolving
-                ? $"The cluster is dissolved (permanently stopped). Each host keeps its cluster key, node list and state in a backup directory, {settings.StateDirectory}/dissolved-* (named after the current time)."
+                ? $"The cluster is dissolved (permanently stopped). Each host keeps its cluster key, node list and state in a backup directory, "
+                    + $"{settings.StateDirectory}/dissolved-* (named after the current time).{steps}"
                 : "The cluster is stopped. To start it again, run 'systemctl start ha' on each host, or reboot the hosts.");
     }
 }

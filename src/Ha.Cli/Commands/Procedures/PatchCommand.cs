@@ -150,7 +150,7 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
         if (reached is not null)
         {
             _client.Show(reached);
-            error = await Continue(program.Length > 0 ? await Update(program) : null);
+            error = await Continue(program.Length > 0 ? await Execute(program) : null);
             (reached, error) = error is null ? await Reach(reached, NodePatch.Reboot) : new(null, error);
         }
 
@@ -167,21 +167,6 @@ internal sealed class PatchCommand(Invocation call, CibReply state, Cib cib, Can
         }
 
         return Rebooting();
-    }
-
-    // The masks are under /run, so a reboot removes any that a killed command has left.
-    private async Task<string?> Update(string[] program)
-    {
-        const string Masks = "/run/systemd/system";
-
-        // The node is drained, so an active unit runs a server that is not the cluster's.
-        static bool IsActive(string unit) => new FileInfo($"/run/systemd/units/invocation:{unit}").LinkTarget is not null;
-        var units = Environment.IsPrivilegedProcess && Directory.Exists(Masks)
-            ? DatabaseUnits.Of(cib.Configuration).Where(unit => !Path.Exists($"{Masks}/{unit}") && !IsActive(unit)).ToList() : [];
-        Task<string?> Run(string verb) => units.Count == 0
-            ? Task.FromResult<string?>(null) : Execute(["systemctl", "--quiet", "--runtime", verb, "--", .. units]);
-        var failure = await Run("mask") ?? await Execute(program);
-        return await Run("unmask") ?? failure;
     }
 
     private int Rebooting() =>

@@ -178,9 +178,6 @@ internal static class RecipeFencing
 
             // The agent would take the target's name for that of its Proxmox node.
             "fence_pve" when !isGiven("pve_node") => [("pve_node_auto", "true")],
-
-            // The agent would send the password over plain HTTP.
-            "fence_vmware_rest" when !isGiven("ssl_insecure") => [("ssl_secure", "true")],
             "fence_aws" => isGiven("access_key") ? [("region", null), ("secret_key", "secret://fence")] : [("region", null)],
             _ => [],
         };

@@ -103,7 +103,6 @@ internal static class RecipeFile
           {{id}} {
             agent = {{draft.Value(UnitOf(request) is { } unit ? $"systemd:{unit}" : null, "\"systemd:UNIT\", where UNIT is the service's systemd unit", "--unit UNIT")}}
             op.monitor { interval = 10s }    # Start and stop take their timeouts from the unit.
-            meta.multiple-active = stop_unexpected   # If a probe finds a second copy, stop only that one.
 
             # A start ends when the check passes. After three failures in a row, the service is restarted.
             {{Check(id, request, draft)}}
@@ -232,9 +231,6 @@ internal static class RecipeFile
             "postgresql" => [("pgdata", null, ""), ("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
             _ => [("replication_password", "secret://replicator", "Refers to the password that you store with 'ha secret set replicator'.")],
         };
-        values.Add(request.Nodes.Count > 2
-            ? ("when_alone", "wait", $"With this setting, the primary {(request.Recipe.Name == "redis" ? "refuses writes" : "blocks commits")} whenever no replica is connected.")
-            : ("when_alone", "go-on", "With this setting, the primary accepts writes even when no replica is connected. Those writes exist on one node only."));
         return Parameters(values, "the data directory", request, draft);
     }
 

@@ -16,12 +16,12 @@ internal static class RecipeSteps
         {
             { Recipe.Name: "service" } =>
             [
-                $"On every node, install {unit} and run 'systemctl disable --now {unit}', so that only the cluster starts it.",
+                $"On every node, install {unit}.",
                 $"If {unit} stores uploads or other data, put them on replicated or shared storage, because the cluster copies no files; see {Manual}/applications.md.",
             ],
             { Recipe.Name: "haproxy" } =>
             [
-                Install(host, [host.Packages.Haproxy], unit),
+                $"On every node, {host.Install(host.Packages.Haproxy)}.",
                 "Use the same /etc/haproxy/haproxy.cfg on every node. Bind to all addresses ('bind :80'), because only one node has the virtual IP.",
             ],
             { Recipe.Name: "container" } =>
@@ -78,9 +78,9 @@ internal static class RecipeSteps
             yield return $"On every node that lacks {config}, run 'cp -a {example} {config}'.";
         }
 
-        yield return $"On every node, set 'bind * -::*', 'appendonly yes', and 'requirepass PASSWORD' in {config}. PASSWORD must be the Redis password that you give to 'ha secret set'.";
+        yield return $"On every node, set 'bind * -::*' and 'requirepass PASSWORD' in {config}. PASSWORD must be the Redis password that you give to 'ha secret set'.";
     }
 
     private static string Install(Distribution host, string[] packages, string units) =>
-        $"On every node that lacks the server, {host.Install(packages)}. On all nodes, run 'systemctl disable --now {units}', so that only the cluster starts it.";
+        $"On every node that lacks the server, {host.Install(packages)}. On all nodes, stop it with 'systemctl stop {units}'.";
 }

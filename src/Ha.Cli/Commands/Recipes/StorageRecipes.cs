@@ -100,7 +100,7 @@ internal static class StorageRecipes
 
         if (request.Unit is { } unit)
         {
-            yield return $"On every node, install {unit} and run 'systemctl disable --now {unit}', so that only the cluster starts it.";
+            yield return $"On every node, install {unit} and stop it with 'systemctl stop {unit}'.";
         }
     }
 

@@ -6,6 +6,7 @@ using Ha.Api.Replies;
 using Ha.Cli.Commands.Clusters;
 using Ha.Cli.Commands.Config;
 using Ha.Daemon.HostChecks;
+using Ha.Daemon.Hosting;
 using Ha.Daemon.Settings;
 using Ha.Health.Facts;
 using Ha.Health.Records;
@@ -62,6 +63,7 @@ internal sealed class OwnManager(
         }
 
         await host.StopAndMask(this, Unit);
+        HostPrograms.Require(UnitGuard.ListFile, await GuardedUnits.FreeAll());
         _index = 0;
 
         // A PATH that has this directory must lead to Pacemaker's tools again.

@@ -43,7 +43,7 @@ internal static class PrimitiveActions
         }
         else
         {
-            mustStop |= CheckMultipleActive(resource);
+            mustStop |= CheckMultipleActive(run, resource);
         }
 
         if (run.IsLive && resource.Top().Kind == ResourceKind.Clone)
@@ -131,7 +131,7 @@ internal static class PrimitiveActions
 
     // Returns true if the resource is active on several nodes and must be stopped. Unless it requires fencing, it does
     // not count as active on offline or unclean nodes.
-    private static bool CheckMultipleActive(PolicyResource resource)
+    private static bool CheckMultipleActive(PolicyRun run, PolicyResource resource)
     {
         var count = 0;
         foreach (var node in resource.ActiveOn)
@@ -142,7 +142,9 @@ internal static class PrimitiveActions
             }
         }
 
-        resource.IsActiveUnexpectedly = count > 1 && resource.MultipleActive == MultipleActive.StopUnexpected;
+        // Pacemaker would leave out the start on a node that has no copy.
+        resource.IsActiveUnexpectedly = count > 1 && resource.MultipleActive == MultipleActive.StopUnexpected
+            && (!run.IsLive || resource.ActiveOn.Contains(resource.AssignedTo!));
         return count > 1 && resource.MultipleActive is MultipleActive.StopStart or MultipleActive.StopUnexpected;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ha.InformationBase.Keys;
+using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
 using Ha.Policy.Scheduling.Explain;
 using Ha.Policy.Scheduling.Model;
@@ -151,6 +152,14 @@ internal static class NodeCriteria
             return;
         }
 
+        if (SoundCopyOf(run, resource) is { } sound)
+        {
+            Locations.ApplyNow(
+                run, resource, sound, Math.Max(1, resource.Stickiness), Cause.Stickiness,
+                "the cluster runs the resource there, and the other copies were started outside it",
+                SettingOrigins.OfMeta(run, resource, "resource-stickiness"));
+        }
+
         if (!resource.IsManaged || resource.Stickiness < 1 || resource.ActiveOn.Count != 1)
         {
             return;
@@ -164,6 +173,21 @@ internal static class NodeCriteria
                 run, resource, node, resource.Stickiness, Cause.Stickiness, "resource-stickiness favors the resource's current node",
                 SettingOrigins.OfMeta(run, resource, "resource-stickiness"));
         }
+    }
+
+    // Only a probe knows of a copy that was started outside the cluster. Pacemaker would prefer neither.
+    private static PolicyNode? SoundCopyOf(PolicyRun run, PolicyResource resource)
+    {
+        if (!run.IsLive || resource.ActiveOn.Count < 2
+            || resource is not { IsManaged: true, MultipleActive: MultipleActive.StopUnexpected })
+        {
+            return null;
+        }
+
+        var known = resource.ActiveOn.FindAll(node =>
+            (run.Cib.Status.Find(node.Name)?.HistoryOf(resource.HistoryId)?.Entries ?? [])
+                .Any(entry => entry.Operation == OperationName.Start || entry.Interval > TimeSpan.Zero));
+        return known is [var only] && (run.Options.IsSymmetric || resource.Allowed.Has(only.Index)) ? only : null;
     }
 
     private static void BanAfterFailures(PolicyRun run, PolicyResource resource, PolicyNode node)

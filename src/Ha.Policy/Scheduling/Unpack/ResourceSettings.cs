@@ -49,11 +49,10 @@ internal static class ResourceSettings
             "stop_only" => MultipleActive.StopOnly,
             "stop_unexpected" => MultipleActive.StopUnexpected,
 
-            // A package's scripts start its service on the drained host. That must not restart the copy in production.
-            // The lock starts with the node's name, and the scheduler does not see a witness.
-            null when resource.Agent?.Class is "systemd" or "service" or "lsb"
-                && run.Cib.Configuration.Property(PolicyEngine.PatchLockOption)?.Split(' ')[0] is { } patched
-                && run.Cib.Configuration.Nodes.Any(node => node.Name == patched) =>
+            // After a failed live migration, neither copy is known to be sound.
+            null when run.IsLive && resource.Source is Primitive primitive && !resource.Top().IsCollective
+                && !BooleanText.IsTrue(meta.GetValueOrDefault("allow-migrate"))
+                && AgentDefaults.KeepsSoundCopy(run.Cib.Configuration.WithTemplate(primitive)) =>
                 MultipleActive.StopUnexpected,
             _ => MultipleActive.StopStart,
         };

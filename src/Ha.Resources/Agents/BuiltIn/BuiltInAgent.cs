@@ -36,6 +36,11 @@ public sealed record BuiltInAgent
     /// host. The text is empty if there is nothing to say.</summary>
     public Func<ValueMap<string>, string> DescribeData { get; init; } = static _ => "";
 
+    /// <summary>Given a resource's parameters, returns the units of the distribution's packages that would start the
+    /// same server. They need not be installed.</summary>
+    public Func<ValueMap<string>, Task<IEnumerable<string>>> PackagedUnits { get; init; } =
+        static _ => Task.FromResult<IEnumerable<string>>([]);
+
     /// <summary>The workload that <c>ha test failover</c> runs against the agent's servers; null if there is
     /// none.</summary>
     public WorkloadKind? Workload { get; init; }

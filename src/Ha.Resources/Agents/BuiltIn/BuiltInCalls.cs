@@ -10,6 +10,9 @@ public interface IServerAgents
 {
     /// <summary>Kills a resource's server, as a crash would. Returns false if this agent runs none for it.</summary>
     bool Kill(string resource);
+
+    /// <summary>Prepares each server to run without the cluster. Returns an error message or empty for each.</summary>
+    Task<string[]> HandBack();
 }
 
 /// <summary>Dispatches operations to the built-in agents (class <c>ha</c>) by type. These agents run inside the daemon
@@ -38,6 +41,11 @@ public sealed class BuiltInCalls(IReadOnlyDictionary<string, IResourceAgents> ag
 
     /// <inheritdoc cref="IServerAgents.Kill"/>
     public bool Kill(string resource) => agents.Values.OfType<IServerAgents>().Any(agent => agent.Kill(resource));
+
+    /// <summary>Prepares all servers to run without the cluster. Returns the first error, or empty.</summary>
+    public async Task<string> HandBack() =>
+        (await Task.WhenAll(agents.Values.OfType<IServerAgents>().Select(agent => agent.HandBack())))
+            .SelectMany(errors => errors).FirstOrDefault(error => error.Length > 0, "");
 
     /// <inheritdoc cref="IServiceProbes.Observe"/>
     public Observation Observe(Primitive primitive, Configuration configuration) =>

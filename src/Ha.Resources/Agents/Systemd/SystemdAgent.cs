@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Ha.InformationBase.Model;
+using Ha.Resources.Linux.Dbus;
 
 namespace Ha.Resources.Agents.Systemd;
 
@@ -112,43 +113,25 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         };
     }
 
-    /// <summary>Returns the changes needed so that only the cluster controls a unit, one sentence per problem. Returns
-    /// an empty list if systemd does not respond in time.</summary>
+    /// <summary>Returns why the cluster could not tell whether a unit's service works. Returns an empty list if it
+    /// could, or if systemd does not respond in time.</summary>
     /// <param name="type">The unit's name as it appears after "systemd:" in the configuration.</param>
     public async Task<ValueList<string>> Advice(string type, TimeSpan timeout, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
-        if (UnitNames.Normalize(type) is not { } named
-            || await _bus.Connect(limit.Token) is not { Connection: { } connection }
-            || await UnitLookup.Find(_bus, connection, named, limit.Token)
-                is not UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }
-            || await _bus.Read(connection, name, path, limit.Token)
-                is not UnitReply<UnitState>.Answered { Value: var unit })
-        {
-            return [];
-        }
+        return await Find(type, limit.Token) is var (connection, name, path)
+            && await _bus.IsNoOpService(connection, name, path, limit.Token)
+            && await _bus.Read(connection, name, path, limit.Token) is UnitReply<UnitState>.Answered { Value: var unit }
+            ? [UnitAdvice.OfEmpty(unit)] : [];
+    }
 
-        return UnitAdvice.Check(new UnitDependents(
-            unit, await All(unit.Triggers), await All(unit.WantedBy),
-            await _bus.IsNoOpService(connection, name, path, limit.Token)));
-
-        async Task<ValueList<UnitState>> All(ValueList<string> names)
-        {
-            var all = new List<UnitState>();
-            foreach (var one in names)
-            {
-                if (await _bus.Load(connection, one, limit.Token)
-                        is UnitReply<string>.Answered found
-                    && await _bus.Read(connection, one, found.Value, limit.Token)
-                        is UnitReply<UnitState>.Answered { Value: var state })
-                {
-                    all.Add(state);
-                }
-            }
-
-            return all.ToValueList();
-        }
+    /// <summary>Returns the primary name of a unit, its own name if it is not installed, or null if systemd does not
+    /// respond.</summary>
+    public async Task<string?> PrimaryNameOf(string unit, TimeSpan timeout)
+    {
+        using var limit = new CancellationTokenSource(timeout);
+        return (await Find(unit, limit.Token))?.Name;
     }
 
     /// <summary>Returns how long systemd lets a unit start and stop.</summary>
@@ -157,10 +140,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(timeout);
-        return UnitNames.Normalize(type) is { } named
-            && await _bus.Connect(limit.Token) is { Connection: { } connection }
-            && await UnitLookup.Find(_bus, connection, named, limit.Token)
-                is UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }
+        return await Find(type, limit.Token) is var (connection, name, path)
             ? await _bus.ReadTimeouts(connection, name, path, limit.Token) : UnitTimeouts.None;
     }
 
@@ -171,10 +151,7 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
     internal async Task<UnitFacts?> Inspect(string resource, string type, TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout);
-        if (!_bus.IsAvailable || UnitNames.Normalize(type) is not { } named
-            || await _bus.Connect(limit.Token) is not { Connection: { } connection }
-            || await UnitLookup.Find(_bus, connection, named, limit.Token)
-                is not UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) })
+        if (!_bus.IsAvailable || await Find(type, limit.Token) is not var (connection, name, path))
         {
             return null;
         }
@@ -182,6 +159,13 @@ public sealed class SystemdAgent(string runDirectory = SystemdBus.DefaultRunDire
         _startWatch.Watch(resource, path, connection);
         return await _bus.ReadFacts(connection, name, path, limit.Token);
     }
+
+    private async Task<(DbusConnection Connection, string Name, string Path)?> Find(
+        string type, CancellationToken cancel) =>
+        UnitNames.Normalize(type) is { } named && await _bus.Connect(cancel) is { Connection: { } connection }
+        && await UnitLookup.Find(_bus, connection, named, cancel)
+            is UnitReply<(string Name, string Path)>.Answered { Value: var (name, path) }
+            ? (connection, name, path) : null;
 
     // A probe waits for a start or stop that an earlier daemon has left running.
     private static string[] JobsAwaitedBy(AgentRequest request) => request switch

@@ -405,7 +405,6 @@ internal sealed class SystemdBus(string runDirectory) : IDisposable
         FragmentPath = TextOf(all, "FragmentPath"),
         DropIns = TextsOf(all, "DropInPaths"),
         Triggers = TextsOf(all, "TriggeredBy"),
-        WantedBy = TextsOf(all, "WantedBy").Concat(TextsOf(all, "RequiredBy")).ToValueList(),
         Parts = TextsOf(all, "ConsistsOf"),
         Before = TextsOf(all, "Before"),
     };

@@ -46,6 +46,12 @@ internal static class UnitDropIn
         }
     }
 
+    /// <summary>Deletes the drop-ins of all units.</summary>
+    public static void RemoveAll(string runDirectory) =>
+        Array.ForEach(
+            Directory.GetDirectories(Path.Combine(runDirectory, "systemd/system"), "*.d"),
+            directory => Remove(runDirectory, Path.GetFileNameWithoutExtension(directory)));
+
     /// <summary>Deletes the drop-in. Its settings stay in effect until systemd reloads the unit.</summary>
     public static void Remove(string runDirectory, string unit)
     {

@@ -10,8 +10,8 @@ internal static class UnitLookup
     private const int MaxFileBytes = 64 * 1024;
 
     /// <summary>Returns a unit's primary name and object path. The primary name is needed because systemd does not
-    /// report jobs under an alias. systemd resolves an alias only for an enabled unit, and cluster-managed units are
-    /// not enabled, so the unit files are searched as a fallback.</summary>
+    /// report jobs under an alias. systemd resolves an alias only for an enabled unit, and the cluster's units need
+    /// not be enabled, so the unit files are searched as a fallback.</summary>
     /// <returns>The name and path, or systemd's error. If no such unit exists, the name is returned
     /// unchanged.</returns>
     public static async Task<UnitReply<(string Name, string Path)>> Find(

@@ -17,6 +17,8 @@ internal sealed class UnitRun(
     // systemd sends no signal when a process of a stopped unit exits.
     private static readonly TimeSpan s_leftoverInterval = TimeSpan.FromMilliseconds(100);
 
+    private readonly string _configured = named;
+
     // The configured name at first, and the unit's primary name once that has been resolved.
     private string _unit = named;
     private string _note = "";
@@ -97,11 +99,15 @@ internal sealed class UnitRun(
 
     private void WriteDropIn()
     {
-        if (action == OperationName.Start && _note.Length == 0)
+        if (action == OperationName.Start && SetPermits(isAllowed: true) is var problem && _note.Length == 0)
         {
-            _note = UnitDropIn.Write(runDirectory, _unit);
+            _note = problem.Length > 0 ? problem : UnitDropIn.Write(runDirectory, _unit);
         }
     }
+
+    // The guard has the configured name if the unit was installed after it, and otherwise the primary name.
+    private string SetPermits(bool isAllowed) => ((string[])[_configured, _unit]).Distinct()
+        .Select(name => UnitGuard.SetPermit(runDirectory, name, isAllowed)).Max(StringComparer.Ordinal)!;
 
     // Stops or starts the unit's triggers (socket, timer and path units) with it. Left running, they would restart a
     // unit that the cluster has stopped. Enabled triggers are started with the unit, because some services need their
@@ -292,9 +298,17 @@ internal sealed class UnitRun(
 
     private UnitStep.Answer Finish(UnitStep.Answer answer)
     {
-        if (action == OperationName.Stop && answer.ExitCode == 0)
+        var hasStopped = action == OperationName.Stop && answer.ExitCode == 0;
+        if (hasStopped)
         {
             UnitDropIn.Remove(runDirectory, _unit);
+        }
+
+        var isGone = hasStopped || (keepStopped && answer.ExitCode == OcfExit.NotRunning);
+        if ((isGone || (action == OperationName.Monitor && answer.ExitCode == 0))
+            && SetPermits(isAllowed: !isGone) is [_, ..] problem)
+        {
+            _note = problem;
         }
 
         return answer is { ExitCode: 0, Reason: "" } ? answer with { Reason = _note } : answer;

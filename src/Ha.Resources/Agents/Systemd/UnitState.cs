@@ -43,9 +43,6 @@ internal sealed record UnitState
     /// <summary>The socket, timer and path units that activate this unit (TriggeredBy).</summary>
     public ValueList<string> Triggers { get; init; }
 
-    /// <summary>The units that want or require this unit, and so start it when they start.</summary>
-    public ValueList<string> WantedBy { get; init; }
-
     /// <summary>The units that are PartOf this unit, and so stop when it stops.</summary>
     public ValueList<string> Parts { get; init; }
 

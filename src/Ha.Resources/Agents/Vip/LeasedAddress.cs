@@ -24,6 +24,8 @@ internal sealed class LeasedAddress : IDisposable
         _renewal = new Timer(_ => Renew(isLast: false), null, lease / RenewalsPerLease, lease / RenewalsPerLease);
     }
 
+    public System.Net.IPAddress Address => _place.Address;
+
     public int Device => _place.Device;
 
     public CancellationToken Ended => _end.Token;

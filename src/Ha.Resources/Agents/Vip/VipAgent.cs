@@ -6,7 +6,6 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Readiness;
 using Ha.Resources.Agents.BuiltIn;
 using Ha.Resources.Agents.Metadata;
 using Ha.Resources.Agents.Vip.Bgp;
@@ -173,34 +172,6 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
         };
     }
 
-    /// <inheritdoc/>
-    public Observation Observe(Primitive primitive, Configuration configuration)
-    {
-        var vip = VipParameters.Read(primitive.Parameters.EffectiveValues()).Parameters;
-        if (vip is { IsRouted: true } && Routed is not null)
-        {
-            return Routed.Observe(primitive.Id, vip, MonitorNow);
-        }
-
-        if (vip is null || primitive.Parameters.Any(set => set.Rule is not null))
-        {
-            return new(ResourceReadiness.Unknown("its parameters are invalid, or depend on rules"));
-        }
-
-        var place = new VipTarget(VipChecks.WithoutScope(vip.Address), (int)ScopeOf(vip.Address), 0, _ringAddresses);
-        var readiness = DeviceFor(place, vip) switch
-        {
-            (null, _, var error) => Prerequisites.Missing(primitive, configuration, error),
-            ({ OperationalStatus: OperationalStatus.Down or OperationalStatus.LowerLayerDown } device, _, _) =>
-                ResourceReadiness.NotReady($"interface {device.Name} is down"),
-            _ when vip.Provider is not null && Provided is not null => Provided.Observe(primitive.Id, vip),
-            _ => ResourceReadiness.Ready,
-        };
-
-        // The loss of a link must be published before this node's check of another node fails because of it.
-        return new(readiness) { Interval = CarrierGrace.Limit };
-    }
-
     /// <summary>Ends the renewals, and keeps the addresses assigned until a daemon adopts them again.</summary>
     public void KeepWithoutDaemon()
     {
@@ -267,16 +238,14 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
             return (3, $"ha:vip does not support the action {SafeText.Of(request.Action)}");
         }
 
-        var (address, nic) = (parameters.Address, parameters.Nic);
+        var nic = parameters.Nic;
         if (request.Action == OperationName.Start && parameters is { IsRouted: true, Nic: VipParameters.RoutedDevice }
             && Netlink.EnsureDummy(VipParameters.RoutedDevice) is not 0 and var failure)
         {
             return (1, $"cannot create the interface {nic}: {Marshal.GetPInvokeErrorMessage(failure)}");
         }
 
-        var place = new VipTarget(
-            VipChecks.WithoutScope(address), nic is null ? (int)ScopeOf(address) : Netlink.IndexOf(nic),
-            Netlink.IndexOf("lo"), _ringAddresses);
+        var place = PlaceOf(parameters);
         var all = Netlink.List(out var error);
         if (error != 0)
         {
@@ -461,6 +430,10 @@ public sealed partial class VipAgent(Func<IReadOnlyCollection<IPAddress>>? ringA
             ? $"no interface is in the subnet of {place.Address}; set parameter nic"
             : $"interface {SafeText.Of(name)} does not exist");
     }
+
+    private VipTarget PlaceOf(VipParameters vip) => new(
+        VipChecks.WithoutScope(vip.Address), vip.Nic is null ? (int)ScopeOf(vip.Address) : Netlink.IndexOf(vip.Nic),
+        Netlink.IndexOf("lo"), _ringAddresses);
 
     private static long ScopeOf(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6 ? address.ScopeId : 0;

@@ -1,0 +1,83 @@
+using System.Globalization;
+
+namespace Ha.InformationBase.Model;
+
+/// <summary>The parameters that a resource gets unless it sets them, because the agent's own default is unsafe or
+/// depends on the cluster.</summary>
+/// <remarks>They are added to each call of the agent, and never stored. A new default therefore applies to every
+/// configuration, whatever wrote it, and changes no digest, so that it restarts nothing.</remarks>
+public static class AgentDefaults
+{
+    /// <summary>The databases' parameter that decides whether a primary without a replica accepts writes.</summary>
+    public const string WhenAlone = "when_alone";
+
+    private static readonly Entry[] s_table =
+    [
+        // After a failover, a pair has no replica left, and would accept no write.
+        new("ha", ["postgresql", "mariadb", "redis"], WhenAlone, "go-on") { NeedsPair = true },
+
+        // The packages' redis.conf turns it off, so a power failure would lose all writes since the last snapshot.
+        new("ha", ["redis"], "appendonly", "true"),
+
+        // With cycle, the agent reports success while the machine may still be running.
+        new("stonith", ["fence_gce"], "method", "onoff"),
+
+        // The agent would send the password over plain HTTP.
+        new("stonith", ["fence_vmware_rest"], "ssl_secure", "true") { Unless = ["ssl", "ssl_insecure"] },
+
+        // With the agent's 300 s, clients would keep the old address for that long.
+        new("ocf", ["dnsupdate"], "ttl", "5"),
+    ];
+
+    // What two hosts have used at once may be damaged, and a start checks it.
+    private static readonly string[] s_storageAgents =
+    [
+        "Filesystem", "LVM", "LVM-activate", "drbd", "ZFS", "Raid1", "mdraid", "crypt", "iscsi", "iSCSITarget",
+        "iSCSILogicalUnit", "nfsserver", "exportfs", "VirtualDomain",
+    ];
+
+    /// <summary>True if <c>multiple-active</c> defaults to <c>stop_unexpected</c>. An address restarts instead, because
+    /// only a start tells its clients which host has it.</summary>
+    public static bool KeepsSoundCopy(Primitive primitive) => primitive.Agent is { Class: "systemd" or "service" or "lsb" }
+        || (primitive.Agent is { Class: "ocf" } agent && !s_storageAgents.Contains(agent.Type)
+            && !VirtualAddresses.Of(primitive).Any());
+
+    /// <summary>Returns the defaults that apply beside the given parameters.</summary>
+    /// <param name="agent">The resource's agent.</param>
+    /// <param name="given">The parameters that the configuration sets.</param>
+    /// <param name="isPair">Returns true if the resource has two instances; null counts as false.</param>
+    public static ValueMap<string> Of(AgentName? agent, ValueMap<string> given, Func<bool>? isPair = null) => (
+        from entry in s_table
+        where entry.Class == agent?.Class && entry.Types.Contains(agent.Type)
+            && !entry.Unless.Append(entry.Name).Any(name => IsSet(given, name))
+            && (!entry.NeedsPair || isPair?.Invoke() == true)
+        select entry).ToValueMap(entry => entry.Name, entry => entry.Value);
+
+    /// <summary>Returns the defaults of a configured primitive.</summary>
+    public static ValueMap<string> Of(Configuration configuration, Primitive primitive) =>
+        configuration.WithTemplate(primitive) is var whole
+            ? Of(whole.Agent, whole.Parameters.EffectiveValues(), () => IsPair(configuration, whole.Id)) : default;
+
+    /// <summary>Returns the given parameters with their defaults.</summary>
+    public static ValueMap<string> AddTo(AgentName? agent, ValueMap<string> given, Func<bool>? isPair = null) =>
+        Of(agent, given, isPair).Aggregate(given, (all, pair) => all.SetItem(pair.Key, pair.Value));
+
+    /// <summary>True if a cloned resource has exactly two instances.</summary>
+    public static bool IsPair(Configuration configuration, string resourceId) => 2 == Math.Min(
+        Witnesses.OtherNodes(configuration).Count(node => node.Kind == NodeKind.Member),
+        int.TryParse(
+            MetaAttributes.Of(configuration, InstanceId.ResourceOf(resourceId), "clone-max"), CultureInfo.InvariantCulture,
+            out var most) ? most : int.MaxValue);
+
+    // Fence agents accept a dash in place of an underscore.
+    private static bool IsSet(ValueMap<string> given, string name) =>
+        (given.GetValueOrDefault(name) ?? given.GetValueOrDefault(name.Replace('_', '-'))) is [_, ..];
+
+    private sealed record Entry(string Class, string[] Types, string Name, string Value)
+    {
+        public bool NeedsPair { get; init; }
+
+        /// <summary>Other parameters that decide the same thing.</summary>
+        public string[] Unless { get; init; } = [];
+    }
+}
