@@ -105,6 +105,25 @@ public sealed class UnfencedPairTests
     }
 
     [Fact]
+    public void A_move_and_a_cleanup_after_a_split_are_no_double_run()
+    {
+        using var scene = Serving(isEmbedded: true);
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => scene.Cluster["n1"].View!.AssumedOff is not null);
+        scene.Cluster.Boot("n2");
+        scene.Until(() => scene.Cluster["n1"].View!.AssumedOff is null);
+        scene.Stays(() => scene.Where("vip") == "n1", seconds: 20);
+        scene.Apply("""
+            cluster.properties { fencing-enabled = false, failover-without-fencing = true }
+            resources.vip { agent = "ocf:heartbeat:IPaddr2", params.ip = 10.0.0.100 }
+            constraints.location.home { rsc = vip, node = n2, score = INFINITY }
+            """);
+        scene.Until(() => scene.Where("vip") == "n2");
+        scene.Commit(new CibChange.Cleanup("vip", null, ""));
+        scene.Stays(() => Status(scene, "n1").Conditions!.All(one => one.Code != "ran-twice"), seconds: 30);
+    }
+
+    [Fact]
     public void An_acknowledged_risk_leaves_the_cluster_healthy()
     {
         using var scene = Serving(isEmbedded: true);

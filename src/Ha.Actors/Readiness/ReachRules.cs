@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Ha.InformationBase.Checks;
 using Ha.InformationBase.Model;
 using Ha.InformationBase.Readiness;
@@ -86,7 +87,7 @@ internal static class ReachRules
         : Standings.FaultOf(own, ThirdPartyReport.OfRunning(cib).Select(one => one.Report), address) switch
         {
             NetworkFault.NoAddress => "it has lost its link or its own address in that subnet",
-            NetworkFault.NoRoute => "it has lost its default route",
+            NetworkFault.NoRoute => $"it has lost its {(address.AddressFamily == AddressFamily.InterNetworkV6 ? "IPv6" : "IPv4")} default route",
             NetworkFault.GatewaySilent or NetworkFault.Isolated =>
                 "its gateway has stopped answering it, and no client was served",
             _ => null,

@@ -8,14 +8,19 @@ namespace Ha.Actors.Reports;
 /// <summary>What a node knows about its last time alone.</summary>
 /// <param name="Report">Its end is 0 while the node is alone.</param>
 /// <param name="Own">The node's own state at the end of that time.</param>
-internal sealed record TimeAlone(DoubleRun Report, NodeState? Own);
+internal sealed record TimeAlone(DoubleRun Report, NodeState? Own)
+{
+    /// <summary>The resources whose state on the peer's return is known. A later probe follows a cleanup or a move, and
+    /// says nothing about the split.</summary>
+    public ValueList<string> Judged { get; init; }
+}
 
 /// <summary>Finds out what ran twice while a node of a pair continued without fencing. Pure functions.</summary>
 /// <remarks>The scheduler may stop one copy before a probe has found the other, so no state of the CIB need show both.
 /// What this node ran alone is therefore compared with what its peer turns out to have brought along.</remarks>
 internal static class DoubleRunRules
 {
-    // Longer than a probe takes. A later probe follows a cleanup, and says nothing about the split.
+    // Longer than a probe takes.
     private const int ProbeSeconds = 300;
 
     // Two nodes that lose each other again so soon may not have stopped their second copies in between.
@@ -58,14 +63,19 @@ internal static class DoubleRunRules
         }
 
         var until = known.Report.Until > 0 ? known.Report.Until : view.Cib.Status.Nodes.Max(node => node.MemberSince);
-        var found = peer.Join == "member" ? OnBoth(view.Cib.Configuration, known.Own, peer, until) : [];
-        var resources = known.Report.Resources.Union(found).Take(MaxNamed);
-        return known with { Report = new(known.Report.Since, until, [.. resources]) };
+        var open = (peer.Join == "member" ? known.Own?.History ?? [] : []).ExceptBy(known.Judged, one => one.ResourceId)
+            .Where(history => RoleOnReturn(peer.HistoryOf(history.ResourceId), until) is not null).ToList();
+        var resources = known.Report.Resources.Union(OnBoth(view.Cib.Configuration, open, peer, until)).Take(MaxNamed);
+        return known with
+        {
+            Report = new(known.Report.Since, until, [.. resources]),
+            Judged = known.Judged.AddRange(open.Select(history => history.ResourceId)),
+        };
     }
 
     private static IEnumerable<string> OnBoth(
-        Configuration configuration, NodeState? own, NodeState peer, long until) =>
-        from history in own?.History ?? []
+        Configuration configuration, List<ResourceHistory> own, NodeState peer, long until) =>
+        from history in own
         where !history.Agent.IsFencing && ActivityChecks.Of(history) is Activity.Started or Activity.Promoted
         let roles = (ActivityChecks.Of(history), RoleOnReturn(peer.HistoryOf(history.ResourceId), until))
         let id = InstanceId.ResourceOf(history.ResourceId)

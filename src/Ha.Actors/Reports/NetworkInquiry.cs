@@ -81,7 +81,7 @@ internal static class NetworkInquiry
         var burst = steady is null ? Reach.No : PingBursts.ReachOf(await Burst(network, steady));
         ValueList<string> answered = burst == Reach.No ? [] : [steady!];
         NetworkFault Fault(bool isServing) => ThirdPartyRules.FaultNow(cib, self, found, answered, burst, isServing);
-        while (pending.Count > 0 && Fault(isServing: false) > NetworkFault.PacketLoss)
+        while (pending.Count > 0 && Fault(isServing: false) > NetworkFault.SomeSubnets)
         {
             var done = await Task.WhenAny(pending);
             pending.Remove(done);

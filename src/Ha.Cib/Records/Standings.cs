@@ -12,6 +12,9 @@ public enum NetworkFault
     /// <summary>It loses packets to a third party.</summary>
     PacketLoss,
 
+    /// <summary>It has lost its route or its own address in some subnets, and works in another.</summary>
+    SomeSubnets,
+
     /// <summary>A gateway has stopped answering it, and a neighbor has not.</summary>
     GatewaySilent,
 
@@ -42,7 +45,10 @@ public static class Standings
         var own = address is null ? [] : Array.FindAll(subnets, one => one.Contains(address));
         var lost = (own is [] ? subnets : own).Where(one => baselines.Any(other => other.StillHas(one)))
             .Select(one => one.Gateway).ToList();
-        return lost.Contains(GatewayStates.NoAddress) ? NetworkFault.NoAddress
+        var worksInAnother = address is null && report.Answers
+            && subnets.Any(one => one.Gateway is GatewayStates.Answers or GatewayStates.NeverAnswered);
+        return worksInAnother && lost.Exists(state => state != GatewayStates.Silent) ? NetworkFault.SomeSubnets
+            : lost.Contains(GatewayStates.NoAddress) ? NetworkFault.NoAddress
             : lost.Contains(GatewayStates.NoRoute) ? NetworkFault.NoRoute
             : report is { ServesNobody: true, Answers: false, Known: [_, ..] } ? NetworkFault.Isolated
             : report.ServesNobody && lost.Count > 0 ? NetworkFault.GatewaySilent
@@ -54,7 +60,7 @@ public static class Standings
     public static int RankOf(NetworkFault fault) => fault switch
     {
         NetworkFault.None => 0,
-        NetworkFault.PacketLoss or NetworkFault.GatewaySilent => 1,
+        NetworkFault.PacketLoss or NetworkFault.SomeSubnets or NetworkFault.GatewaySilent => 1,
         _ => 2,
     };
 

@@ -9,8 +9,8 @@ namespace Ha.Health.Sources;
 internal static class ThirdPartyConditions
 {
     public static readonly ConditionKind Lost = new(
-        "third-party-unreachable", Severity.Warning, "A node gets no answer from the gateway or its other third parties.",
-        "Check the node's firewall and its link to the clients' network, or correct `third-parties`.");
+        "third-party-unreachable", Severity.Warning, "A node has lost its default route, or gets no answer from its third parties.",
+        "Check the node's routes, its firewall and its link to the clients' network, or correct `third-parties`.");
 
     public static IEnumerable<Condition> Of(HealthInput input) =>
         from node in input.Cib.Status.Nodes
@@ -26,7 +26,7 @@ internal static class ThirdPartyConditions
             return [];
         }
 
-        if (report.Answers || (report.Gateway == GatewayStates.NoRoute && OfGateway(cib, name, report).Any()))
+        if (report.Answers || (report.Gateway == GatewayStates.NoRoute && !IsCutOffAlone(cib, name, report)))
         {
             return OfGateway(cib, name, report);
         }
@@ -52,16 +52,31 @@ internal static class ThirdPartyConditions
             advice)).Prepend(lost);
     }
 
-    private static IEnumerable<Condition> OfGateway(Cib cib, string node, ThirdPartyReport report) =>
-        ThirdPartyReport.StillWithGateway(cib, report).ToList() is not [_, ..] others ? []
-        : Array.Find(report.AllSubnets(), one => one.Gateway == GatewayStates.NoAddress) is { } subnet
-            ? [Lost.Of(node, $"{node} has lost its link or its own address in {subnet.Address}/{subnet.Length}, unlike {CauseText.Join(others)}.", $"ip address  (on {node})")]
-        : report.Gateway == GatewayStates.NoRoute
-            ? [Lost.Of(node, $"{node} has lost its default route, unlike {CauseText.Join(others)}, so it cannot answer clients in other networks.", $"{RouteCommand(report)}  (on {node})")]
-            : [Lost.Of(node, $"{node} gets no answer to a ping from its gateway, unlike {CauseText.Join(others)}.", $"Check the firewall of {node}, and its link to the clients' network.")];
+    // Its services are then reported as unreachable too.
+    private static bool IsCutOffAlone(Cib cib, string node, ThirdPartyReport report) =>
+        ThirdPartyReport.ReachOf(cib, node) == Reach.No && !ThirdPartyReport.StillWithGateway(cib, report).Any();
 
-    private static string RouteCommand(ThirdPartyReport report) =>
-        report.AllSubnets().Any(one => one.Gateway == GatewayStates.NoRoute && !one.IsV6()) ? "ip route" : "ip -6 route";
+    // A gateway may just have stopped answering pings, but a missing route or address is certain without a peer.
+    private static IEnumerable<Condition> OfGateway(Cib cib, string node, ThirdPartyReport report)
+    {
+        var others = ThirdPartyReport.StillWithGateway(cib, report).ToList();
+        var unlike = others is [] ? "" : $", unlike {CauseText.Join(others)}";
+        string Advice(string command) =>
+            others is [] ? $"Check '{command}' on {node}. If the change is intended, restart ha there." : $"{command}  (on {node})";
+        if (Array.Find(report.AllSubnets(), one => one.Gateway == GatewayStates.NoAddress) is { } subnet)
+        {
+            return [Lost.Of(node, $"{node} has lost its link or its own address in {subnet.Address}/{subnet.Length}{unlike}.", Advice("ip address"))];
+        }
+
+        var families = (report.Subnets ?? []).Where(one => one.Gateway == GatewayStates.NoRoute)
+            .Select(one => one.IsV6() ? "IPv6 " : "IPv4 ").Distinct().Order(StringComparer.Ordinal).ToList();
+        return report.Gateway == GatewayStates.NoRoute
+            ? [Lost.Of(
+                node, $"{node} has lost its {string.Join("and ", families)}default route{unlike}, so it cannot answer clients in other networks.",
+                Advice(families is ["IPv6 "] ? "ip -6 route" : "ip route"))]
+            : others is [] ? []
+            : [Lost.Of(node, $"{node} gets no answer to a ping from its gateway{unlike}.", $"Check the firewall of {node}, and its link to the clients' network.")];
+    }
 
     private static IEnumerable<string> UnverifiedAddresses(HealthInput input, string node)
     {

@@ -31,10 +31,16 @@ public sealed class StandingTests
                 Rank(silent with { Answers = false })));
     }
 
+    [Theory]
+    [InlineData("answers no-route", 1), InlineData("no-address never-answered", 1)]
+    [InlineData("no-route no-route", 2), InlineData("silent no-route", 2)]
+    public void A_node_that_still_works_in_one_subnet_outranks_one_that_works_in_none(string own, int rank) =>
+        Assert.Equal(rank, Standings.RankOf(Standings.FaultOf(Report(own), [Report("answers answers")])));
+
     [Fact]
     public void A_report_of_the_previous_release_stands_for_both_families() => Assert.Equal(
         NetworkFault.NoRoute,
-        Standings.FaultOf(Report("answers no-route"), [new([], [], true, [], Gateway: GatewayStates.Answers)]));
+        Standings.FaultOf(Report("silent no-route"), [new([], [], true, [], Gateway: GatewayStates.Answers)]));
 
     [Theory]
     [InlineData("++++++++", false, Reach.Yes), InlineData("+++++---", false, Reach.Yes)]

@@ -217,6 +217,22 @@ public sealed class ConditionTests
             row => Assert.Equal(StatusView.WithMembers(row).Any(one => named.Contains(one.Id)), row.Down));
     }
 
+    [Theory]
+    [InlineData("10.0.0.0", "no-route", "n1 has lost its IPv4 default route, so")]
+    [InlineData("2001:db8::", "no-route", "n1 has lost its IPv6 default route, so")]
+    [InlineData("10.0.0.0", "no-address", "n1 has lost its link or its own address in 10.0.0.0/24.")]
+    [InlineData("10.0.0.0", "silent", null)]
+    public void A_route_or_an_address_that_all_nodes_have_lost_is_reported(string subnet, string state, string? text)
+    {
+        var world = new HealthWorld(HealthWorld.Pair);
+        var report = AttributeKeys.ThirdParties.Format(
+            new([], ["10.0.0.30"], true, [], Gateway: state, Subnets: [new(subnet, 24, state)]));
+        Array.ForEach(["n1", "n2"], node => world.Apply(
+            new CibChange.SetAttribute(node, AttributeKeys.ThirdParties.Name, report, IsPermanent: false, "")));
+        var found = world.Status.Conditions!.FirstOrDefault(one => one.Key == "third-party-unreachable/n1");
+        Assert.Equal(text, found?.Text[..(text?.Length ?? 0)]);
+    }
+
     [Fact]
     public void Blocked_writes_do_not_end_when_only_the_daemon_of_a_replica_has_started()
     {

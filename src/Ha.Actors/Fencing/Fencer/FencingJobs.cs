@@ -179,6 +179,7 @@ internal static class FencingJobs
         _ when step.View.InheritsEpoch => "because this daemon has restarted, and does not know since when that node may be fencing this one",
         { Fault: NetworkFault.NoAddress } => "because this node has lost its network link or its own address, so the fault is probably here",
         { Fault: NetworkFault.NoRoute } => "because this node has lost its default route, so the fault is probably here",
+        { Fault: NetworkFault.SomeSubnets } => "because this node has lost its default route or its own address for some of the virtual IPs, and the other node may serve them all",
         { Fault: NetworkFault.GatewaySilent } => "because this node's gateway does not answer, so the fault is probably here",
         { Fault: not NetworkFault.None } => "because its pings get no answer, or only some, from "
             + $"{string.Join(" or ", ThirdPartyRules.ForRace(step.Cib, step.Self))}, so the fault is probably on this node",

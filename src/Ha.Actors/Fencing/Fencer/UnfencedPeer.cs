@@ -64,6 +64,7 @@ internal static class UnfencedPeer
         NetworkFault.None => false,
         NetworkFault.GatewaySilent => !isServing && isPatient,
         NetworkFault.Isolated => true,
+        NetworkFault.SomeSubnets => isPatient && !answer.IsPeerAbsent,
         _ => !answer.ReachesAny || (isPatient && !(isServing && answer.IsPeerAbsent)),
     };
 
