@@ -169,6 +169,7 @@ public sealed class MariadbRestoreTests
     public async Task A_killed_commit_withdraws_the_guarantee_until_a_replica_has_it()
     {
         using var farm = await Start(whenAlone: "wait");
+        await farm.Until("the first guarantee", () => Task.FromResult(farm.Record?.Needed == 1));
         await farm.Done("n2", "stop");
         var commit = farm.Ask("n1", "insert into d.t values (1)", seconds: 120);
         const string waiting = "from information_schema.processlist where state like 'Waiting for semi-sync%' and time >= 2";
