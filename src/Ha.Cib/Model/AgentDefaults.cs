@@ -2,9 +2,9 @@ using System.Globalization;
 
 namespace Ha.InformationBase.Model;
 
-/// <summary>The parameters that a resource gets unless it sets them, because the agent's own default is unsafe or
+/// <summary>The settings that a resource gets unless it has its own, because the usual default is unsafe or
 /// depends on the cluster.</summary>
-/// <remarks>They are added to each call of the agent, and never stored. A new default therefore applies to every
+/// <remarks>They apply in each plan or call of the agent, and are never stored. A new default thus applies to every
 /// configuration, whatever wrote it, and changes no digest, so that it restarts nothing.</remarks>
 public static class AgentDefaults
 {
@@ -41,6 +41,16 @@ public static class AgentDefaults
     public static bool KeepsSoundCopy(Primitive primitive) => primitive.Agent is { Class: "systemd" or "service" or "lsb" }
         || (primitive.Agent is { Class: "ocf" } agent && !s_storageAgents.Contains(agent.Type)
             && !VirtualAddresses.Of(primitive).Any());
+
+    /// <summary>True if <c>on-fail</c> defaults to <c>ignore</c>. These agents report "not running" while their DNS
+    /// server or API does not answer. dnsupdate's stop does nothing, but fails where a parameter is missing.</summary>
+    public static bool IgnoresFailure(AgentName? agent, string operation, TimeSpan interval) => agent?.Class == "ocf"
+        && (agent.Type, operation, interval.Ticks) is ("dnsupdate", OperationName.Stop, _)
+            or ("dnsupdate" or "awsvip" or "awseip", OperationName.Monitor, > 0);
+
+    /// <summary>Returns the default of <c>critical</c>. A DNS server that does not answer must move no
+    /// service.</summary>
+    public static bool IsCritical(AgentName? agent) => agent is not { Class: "ocf", Type: "dnsupdate" };
 
     /// <summary>Returns the defaults that apply beside the given parameters.</summary>
     /// <param name="agent">The resource's agent.</param>

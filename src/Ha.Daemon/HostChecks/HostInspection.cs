@@ -106,8 +106,7 @@ internal static partial class HostInspection
             "LVM-activate" => await BootActivation.OfVolumeGroup(
                 parameters.GetValueOrDefault("vgname"), parameters.GetValueOrDefault("lvname"), host, cancel),
             "LVM" => await BootActivation.OfVolumeGroup(parameters.GetValueOrDefault("volgrpname"), null, host, cancel),
-            "nfsserver" => BootActivation.OfUnits(host, "nfs-server.service")
-                .Concat(await NfsInspection.Of(parameters, host, cancel)),
+            "nfsserver" => BootActivation.OfUnits(host, "nfs-server.service"),
             _ => [],
         };
 

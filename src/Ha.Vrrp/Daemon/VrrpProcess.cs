@@ -304,6 +304,11 @@ internal sealed class VrrpProcess : IAsyncDisposable
                     LogLevel.WarningLevel, id,
                     $"Discarded an advertisement from {what.Address}, because {DiscardText.Of((VrrpDiscard)what.Number)}. {DiscardText.AdviceFor((VrrpDiscard)what.Number)}");
                 break;
+            case VrrpLinkEventKind.ListDiffers when ShouldLog(what):
+                _log.Write(
+                    LogLevel.WarningLevel, id,
+                    $"{what.Address} advertises other virtual addresses than this router, and only those of the active router are served. Give all members the same addresses, or give that router another VRID.");
+                break;
             case VrrpLinkEventKind.Conflict:
                 _log.Write(
                     LogLevel.WarningLevel, id,

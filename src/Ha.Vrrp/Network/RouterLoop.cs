@@ -284,17 +284,17 @@ internal sealed unsafe class RouterLoop : IDisposable
         router.SeenAt = at;
         var discard = verdict.Discard == VrrpDiscard.None
             ? router.ValidateTrailer(payload, advert, sender) : verdict.Discard;
+        var report = new VrrpLinkEvent { Kind = VrrpLinkEventKind.Discarded, Router = index, Address = sender };
         if (discard != VrrpDiscard.None)
         {
             router.Counters.Discard((int)discard);
-            PostEvent(new VrrpLinkEvent
-            {
-                Kind = VrrpLinkEventKind.Discarded,
-                Router = index,
-                Address = sender,
-                Number = (int)discard,
-            });
+            PostEvent(report with { Number = (int)discard });
             return;
+        }
+
+        if ((verdict.Remarks & VrrpRemarks.Addresses) != 0)
+        {
+            PostEvent(report with { Kind = VrrpLinkEventKind.ListDiffers });
         }
 
         router.Counters.Received++;

@@ -17,6 +17,9 @@ public enum VrrpLinkEventKind
     /// reason.</summary>
     Discarded,
 
+    /// <summary>An accepted advertisement from <see cref="VrrpLinkEvent.Address"/> lists other addresses.</summary>
+    ListDiffers,
+
     /// <summary>Another host claims the virtual IP in <see cref="VrrpLinkEvent.Address"/>.</summary>
     Conflict,
 

@@ -140,7 +140,10 @@ public static class AdvertChecks
             _ when router.Authentication == VrrpAuthentication.Password && !IsPasswordRight(router, advert)
                 => VrrpDiscard.Auth,
             _ when !HasSameInterval(router, advert) => VrrpDiscard.Interval,
-            _ when !isSame && advert.Priority != VirtualRouterTimes.OwnerPriority => VrrpDiscard.Addresses,
+
+            // A discard would leave a common address on two hosts. Without one, the sender is another virtual router.
+            _ when !isSame && advert.Priority != VirtualRouterTimes.OwnerPriority
+                && CountOwnAddresses(router, payload, advert) == 0 => VrrpDiscard.Addresses,
             _ => VrrpDiscard.None,
         };
     }
@@ -191,22 +194,18 @@ public static class AdvertChecks
 
     // Compares the addresses as sets, ignoring their order.
     private static bool HasSameAddresses(
-        VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert)
-    {
-        if (advert.Count != router.Advertised.Length)
-        {
-            return false;
-        }
+        VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert) =>
+        advert.Count == router.Advertised.Length && CountOwnAddresses(router, payload, advert) == advert.Count;
 
+    private static int CountOwnAddresses(VirtualRouterSettings router, ReadOnlySpan<byte> payload, in VrrpAdvert advert)
+    {
+        var count = 0;
         for (var index = 0; index < advert.Count; index++)
         {
-            if (Array.IndexOf(router.Advertised, VrrpCodec.AddressAt(payload, advert, index)) < 0)
-            {
-                return false;
-            }
+            count += Array.IndexOf(router.Advertised, VrrpCodec.AddressAt(payload, advert, index)) < 0 ? 0 : 1;
         }
 
-        return true;
+        return count;
     }
 
     private static bool IsPasswordRight(VirtualRouterSettings router, in VrrpAdvert advert)

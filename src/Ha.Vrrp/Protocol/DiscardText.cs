@@ -18,7 +18,7 @@ internal static class DiscardText
         VrrpDiscard.Interval => "its advertisement interval is zero or differs from this router's",
         VrrpDiscard.Count => "it lists no virtual IP address",
         VrrpDiscard.FirstAddress => "the first virtual IPv6 address that it lists is not link-local",
-        VrrpDiscard.Addresses => "its virtual addresses differ from this router's",
+        VrrpDiscard.Addresses => "it lists none of this router's virtual addresses",
         VrrpDiscard.Destination => "the sender and this router use different transports (multicast and unicast)",
         VrrpDiscard.Own => "its source address belongs to this host, so another host uses the same address or the network looped the packet back",
         VrrpDiscard.Peer => "the sender is not one of this router's unicast peers",

@@ -43,7 +43,7 @@ public enum VrrpDiscard
     /// <summary>The first IPv6 address is not link-local.</summary>
     FirstAddress,
 
-    /// <summary>In version 2, the address list differs from the router's and the sender is not the address
+    /// <summary>In version 2, the list has none of the router's addresses, and the sender is not the address
     /// owner.</summary>
     Addresses,
 

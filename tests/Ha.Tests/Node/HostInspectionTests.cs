@@ -55,21 +55,6 @@ public sealed class HostInspectionTests
     }
 
     [Theory]
-    [InlineData("nfs-kernel-server", "LoadState=loaded\nPartOf=\n", true)]
-    [InlineData("nfs-kernel-server", "LoadState=loaded\nPartOf=nfs-server.service\n", false)]
-    [InlineData("nfs-kernel-server", "LoadState=not-found\nPartOf=\n", false)]
-    [InlineData("other", "LoadState=loaded\nPartOf=\n", false)]
-    public async Task Nfsdcld_must_stop_with_the_server_if_the_agent_uses_the_init_script(
-        string script, string unit, bool isFound)
-    {
-        _host.Files[$"/etc/init.d/{script}"] = "";
-        _host.Outputs["systemctl show -p LoadState,PartOf,BindsTo nfsdcld.service"] = unit;
-        await AssertFinds(
-            isFound ? "nfsdcld.service does not stop" : null,
-            """resources.r { agent = "ocf:heartbeat:nfsserver", params.nfs_shared_infodir = /srv/info }""");
-    }
-
-    [Theory]
     [InlineData("/dev/sda1 / ext4 defaults 0 1\n#/dev/vg/data /srv/data ext4 defaults", null)]
     [InlineData("/dev/vg/data /srv/data ext4 noauto 0 0", null)]
     [InlineData("\n/dev/sdc /srv/data/ ext4 defaults 0 0", "line 2 of /etc/fstab")]

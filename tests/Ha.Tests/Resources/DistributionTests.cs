@@ -79,7 +79,7 @@ public sealed class DistributionTests
     }
 
     [Theory]
-    [InlineData(Debian12, "nfs", "fence_ipmilan", "'apt install drbd-utils resource-agents psmisc'.*'apt install nfs-kernel-server', add PartOf.*'apt install fence-agents'")]
+    [InlineData(Debian12, "nfs", "fence_ipmilan", "'apt install drbd-utils resource-agents psmisc'.*'apt install nfs-kernel-server', and run.*'apt install fence-agents'")]
     [InlineData(Rhel9, "nfs", "fence_ipmilan", "EPEL.*'dnf install nfs-utils', and run.*'dnf install fence-agents-ipmilan'")]
     [InlineData(Rhel9, "shared-disk", "fence_scsi", "'dnf install lvm2 resource-agents psmisc'.*'dnf install fence-agents-scsi sg3_utils'")]
     [InlineData(Ubuntu, "shared-disk", "fence_sbd", "'apt install fence-agents-base sbd'.*/etc/default/sbd")]

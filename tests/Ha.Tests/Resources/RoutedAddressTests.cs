@@ -227,9 +227,8 @@ public sealed class RoutedAddressTests
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.63, cidr_netmask = 26 }""", "HA2184")]
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.255, cidr_netmask = 23 }""", "")]
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.255, cidr_netmask = 31 }""", "")]
-    [InlineData("""agent = "ocf:heartbeat:awsvip" """, "HA2188")]
-    [InlineData("""agent = "ocf:heartbeat:awsvip", op.monitor { interval = 20s, on-fail = ignore }""", "")]
-    [InlineData("""agent = "ocf:heartbeat:dnsupdate" """, "HA2188 HA2188")]
+    [InlineData("""agent = "ocf:heartbeat:dnsupdate" }, groups.g { members = [a] """, "")]
+    [InlineData("""agent = "ocf:heartbeat:dnsupdate" }, groups.g.members = [a, b], resources.b { agent = "lsb:b" """, "HA2189")]
     public void A_file_is_checked_for_harmful_settings(string resource, string codes)
     {
         var file = ClusterFileReader.ReadText(

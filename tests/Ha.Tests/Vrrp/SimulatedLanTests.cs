@@ -215,6 +215,16 @@ public sealed class SimulatedLanTests
         Assert.Single(third.Holders());
     }
 
+    [Theory, InlineData(200, 100), InlineData(100, 200)]
+    public void An_address_that_is_added_on_one_host_leaves_one_active_router_in_version_2(byte first, byte second)
+    {
+        var (lan, longer) = (new SimulatedLan(6), Router(second, 2, 1000));
+        lan.Add([Router(first, 2, 1000)], "192.0.2.1").Start();
+        lan.Add([longer with { Advertised = [.. longer.Advertised, CraftedReceiver.AddressOf("192.0.2.200")] }], "192.0.2.2").Start();
+        lan.RunTo(20_000);
+        Assert.Single(lan.Holders());
+    }
+
     [Fact] // H1: one direction is cut: the higher one stays, and the heal ends the doubt within an interval
     public void A_one_way_cut_ends_within_an_interval_of_its_healing()
     {

@@ -92,9 +92,7 @@ internal static class StorageRecipes
                 + $"Then create the volume group without autoactivation, and its file system. {Guide} has the commands.";
         if (request.Recipe.Name == "nfs")
         {
-            yield return $"On every node, {host.Install(packages.NfsServer)}, "
-                + (host.NfsInitScript is null ? "" : $"add PartOf=nfs-server.service to nfsdcld.service as described in {Guide}, ")
-                + "and run 'systemctl disable --now nfs-server'. "
+            yield return $"On every node, {host.Install(packages.NfsServer)}, and run 'systemctl disable --now nfs-server'. "
                 + $"On one node, create {directory}/export while the cluster's file system is mounted at {directory}.";
         }
 

@@ -76,7 +76,8 @@ internal static class FailureSettings
     public static FailureResponse Of(PolicyRun run, PolicyResource resource, string task, TimeSpan interval)
     {
         var definition = DefinitionOf(resource, task, interval);
-        var written = Setting(run, resource, task, interval, definition, "on-fail");
+        var written = Setting(run, resource, task, interval, definition, "on-fail")
+            ?? (run.IsLive && AgentDefaults.IgnoresFailure(resource.Agent, task, interval) ? "ignore" : null);
         var value = ConfiguredResponse(run, resource, task, interval, definition, written);
         var isProbe = task == Tasks.Monitor && interval == TimeSpan.Zero;
 

@@ -41,7 +41,8 @@ internal static class ResourceSettings
     {
         var meta = resource.Meta;
         resource.Priority = Scores.Parse(meta.GetValueOrDefault("priority"), 0);
-        resource.IsCritical = BooleanText.Parse(meta.GetValueOrDefault("critical"), true);
+        resource.IsCritical = BooleanText.Parse(
+            meta.GetValueOrDefault("critical"), !run.IsLive || AgentDefaults.IsCritical(resource.Agent));
         ReadManagement(run, resource);
         resource.MultipleActive = meta.GetValueOrDefault("multiple-active")?.ToLowerInvariant() switch
         {

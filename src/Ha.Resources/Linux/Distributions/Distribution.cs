@@ -33,9 +33,6 @@ internal sealed record Distribution
     /// <summary>The path of FRR's BGP daemon.</summary>
     public required string FrrDaemon { get; init; }
 
-    /// <summary>The name of the NFS server's script in /etc/init.d; null if it has only systemd units.</summary>
-    public string? NfsInitScript { get; init; }
-
     /// <summary>The distribution's own PostgreSQL, followed by PGDG's if that has another layout.</summary>
     public required IReadOnlyList<PostgresLayout> Postgres { get; init; }
 

@@ -62,7 +62,6 @@ internal static class DistributionTable
         FenceAgents = FencePackaging.OnePackage,
         SbdSettings = "/etc/default/sbd",
         FrrDaemon = "/usr/lib/frr/bgpd",
-        NfsInitScript = "nfs-kernel-server",
         Postgres = [DebianPostgres],
         Mariadb = new(
             "mariadb-server", "/usr/sbin/mariadbd", "mariadb", "/etc/mysql/mariadb.conf.d/50-server.cnf", "/run/mysqld/mysqld.sock")
