@@ -81,6 +81,7 @@ internal sealed class WritingAlone(RedisServer server)
         else if (acknowledged >= _requiredFrom)
         {
             await server.Facts.PublishOption(DatabaseNames.Connected, record.PromotionId, cancel);
+            _connectedAt = IsConnected ? server.Time.GetTimestamp() : null;
         }
         else if (_requiredFrom is null && (goesOn || server.Facts.Option(DatabaseNames.Connected).Length > 0)
             && await Require("1", cancel))

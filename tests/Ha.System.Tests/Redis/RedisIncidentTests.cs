@@ -37,7 +37,8 @@ public sealed class RedisIncidentTests
         await farm.StartAll("n1", "n2");
         await IsRecorded(farm, "n1 n1 1");
         await farm.Done("n2", "stop");
-        Assert.Equal("OK OK", await farm.Ask("n1", "config set appendfsync always", "set alone 1"));
+        Assert.Equal("OK", await farm.Ask("n1", "config set appendfsync always"));
+        await farm.Answers("n1", "OK", "set alone 1");
         await farm.Until("the saved position", async () => (await farm.Ask("n1", "info replication")).Contains(
             $"master_repl_offset:{Saved(farm, "n1/ha-offset").Lsn}", StringComparison.Ordinal));
         await farm.Kill("n1");
@@ -62,8 +63,9 @@ public sealed class RedisIncidentTests
         Assert.Equal("n1 -", farm.Cluster.Option("ha-record-redis-connected-db"));
         await farm.Kill("n1");
         farm.Signal("n2", "CONT");
-        await farm.Reports("n2", "n1 has accepted writes while no replica was connected");
-        Assert.Equal(1, (await farm.Order("n2", "promote")).Code);
+        var (code, reason) = await farm.Order("n2", "promote");
+        Assert.Equal(1, code);
+        Assert.Contains("n1 has accepted writes while no replica was connected", reason, StringComparison.Ordinal);
 
         await farm.Done("n1", "start");
         await farm.Done("n1", "promote");
