@@ -79,7 +79,8 @@ public sealed class FailedCheckTests : IDisposable
         }
 
         _scene.Wait(45);
-        Assert.Equal((moves, hosts == "n1 n2" ? "HEALTHY" : "DEGRADED"), (_scene.Moves, _scene.Status.State));
+        Assert.Equal(
+            (moves, (lost, hosts) == ("pings", "n1 n2") ? "HEALTHY" : "DEGRADED"), (_scene.Moves, _scene.Status.State));
         _scene.Cluster.Hosts.ToList().ForEach(host => (host.HasDefaultRoute, host.ReachesGateway) = (true, true));
         _scene.Wait(45);
         Assert.Equal("", Problems);

@@ -35,7 +35,7 @@ internal sealed class ProcedureScene : IDisposable
         Cluster.Procedures!.Clients.Add(Client);
         Scene.Apply("""
             fencing.power.agent = fence_lab
-            resources { web.agent = "ocf:lab:a", db.agent = "ha:mariadb" }
+            resources { web.agent = "ocf:lab:a", db { agent = "ha:mariadb", params.when_alone = wait } }
             resources.api.agent = "ocf:lab:b"
             clones.apis.of = api
             clones.dbs { of = db, meta.promotable = true }
