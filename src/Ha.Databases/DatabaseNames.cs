@@ -57,7 +57,7 @@ public static class DatabaseNames
     /// <summary>Cluster option: the name of a Redis primary, and its promotion while a replica is connected.</summary>
     public const string Connected = "connected";
 
-    /// <summary>Stands in <see cref="Connected"/> while the primary may have writes that no replica has.</summary>
+    /// <summary>The value of <see cref="Connected"/> while the primary may have writes that no replica has.</summary>
     public const string NotConnected = "-";
 
     /// <summary>Node attribute: the server's <see cref="ChangeResult"/>.</summary>
