@@ -71,7 +71,7 @@ class Manager(ABC):
 
 # These stay for ten minutes after a split, and after three power cuts. The checkers double and fenced judge the events.
 REPORTS_OF_THE_PAST = {"ran-twice", "host-restarting"}
-END_RESTART = """list=$(ha procedures list --json) && [[ $list != *'"running"'* ]] &&
+END_RESTART = """list=$(ha procedures list --json) && [[ $list != *'"running"'* && $list != *'"canceling"'* ]] &&
   { [[ $list != *'"failed"'* ]] || ha procedures cancel db-restart/db; }"""
 
 
