@@ -20,6 +20,10 @@ internal sealed record Invocation
     /// <summary>The path of the daemon's API socket.</summary>
     public required string Socket { get; init; }
 
+    /// <summary>The daemon's state directory, assuming that another socket than the default one lies in it.</summary>
+    public string StateDirectory =>
+        Socket == NodeClient.DefaultSocket ? "/var/lib/ha" : Path.GetDirectoryName(Socket) ?? "/";
+
     /// <summary>True if the socket was set explicitly, with --socket or HA_SOCKET.</summary>
     public bool IsSocketGiven { get; init; }
 

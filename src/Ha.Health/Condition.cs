@@ -59,7 +59,7 @@ internal sealed record Condition(ConditionKind Kind, string Subject, string Text
     /// <summary>When an operation of the subject last failed in this outage, in Unix seconds; 0 if none has.</summary>
     public long FailedAt { get; init; }
 
-    /// <summary>True while a probe is due, which may still find the resource running.</summary>
+    /// <summary>True while a probe may still find the resource running, or it has never run.</summary>
     public bool IsProbing { get; init; }
 
     /// <summary>Identifies the condition on all nodes, for as long as it lasts.</summary>

@@ -14,7 +14,11 @@ namespace Ha.Health;
 /// <param name="ReportLocally">Sends the event and the alert of a node without quorum.</param>
 internal sealed record ConditionPorts(
     string Incarnation, Func<ReplicaView, long, Task<HealthInput>> Observe, Func<bool> HasLostQuorum,
-    Action<ConditionChange> ReportLocally);
+    Action<ConditionChange> ReportLocally)
+{
+    /// <summary>What the previous daemon has reported by itself, and could not end.</summary>
+    public IReadOnlyList<ConditionRecord> Inherited { get; init; } = [];
+}
 
 /// <summary>Reports the beginning and the end of each lasting condition, as <see cref="ConditionMachine"/> decides. It
 /// works on the coordinator, on a node without quorum, and on one that still follows an outage from that
@@ -30,7 +34,10 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(10);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly List<ConditionRecord> _reportedLocally = [];
+    private readonly List<ConditionRecord> _reportedLocally = [.. ports.Inherited];
+
+    // The resources that have not run since this daemon saw them added. Their first start is no outage.
+    private readonly HashSet<string> _added = new(StringComparer.Ordinal);
     private (ValueList<ConditionRecord> Records, int DiscardedLogs) _recordedAlone;
     private ValueMap<Sighting> _sightings;
     private ValueMap<Sighting> _localSightings;
@@ -87,6 +94,11 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
 
     private void OnStateChanged(ReplicaView view)
     {
+        if (_view is { IsCoordinator: true, Cib: var before } && before.Revision != view.Cib.Revision)
+        {
+            _added.UnionWith(IdsIn(view.Cib).Except(IdsIn(before)));
+        }
+
         _view = view;
         if (view.IsActive && _reportedLocally.Count > 0)
         {
@@ -102,6 +114,9 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
 
         CheckSoon();
     }
+
+    private static IEnumerable<string> IdsIn(Cib cib) =>
+        cib.Configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id);
 
     // No coordinator ends the alerts whose records were in a log that this node has given up after a split.
     private void EndDiscarded(ReplicaView view)
@@ -152,10 +167,20 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
         var view = _view!;
         var configuration = view.Cib.Configuration;
         var recorded = ConditionRecord.AllOf(configuration);
+        if (input.Cib.Revision == view.Cib.Revision)
+        {
+            _added.IntersectWith(present.Where(one => one.IsOutage).Select(one => one.Subject));
+        }
+
+        present = [.. present.Select(one => _added.Contains(one.Subject) ? one with { IsProbing = true } : one)];
         if (view.IsActive ? input.View.Epoch == view.Epoch : !input.View.IsActive)
         {
             (_localSightings, var local) = view.IsActive && _reportedLocally.Count == 0 ? (default, [])
                 : ConditionMachine.Step(_localSightings, present, _reportedLocally, input.Now, configuration, recorded);
+
+            // A daemon that has been in no epoch knows nothing about the resources.
+            local.RemoveAll(change => change.IsOver && !view.IsActive && !input.Local.WasActive
+                && Incidents.IsServiceOutage(change.Record.Code));
             ReportLocally(local.FindAll(change =>
                 !view.IsActive || _reportedLocally.Exists(one => one.Key == change.Record.Key)));
 

@@ -99,6 +99,14 @@ internal static class ConditionMachine
         },
     };
 
+    /// <summary>Returns a record of <see cref="ObservedBy"/> as it was before.</summary>
+    public static ConditionRecord WithoutObserver(ConditionRecord record) => record with
+    {
+        Key = record.Key.Replace($"@{record.Node}", "", StringComparison.Ordinal),
+        Cause = record.Cause.Replace($"@{record.Node}", "", StringComparison.Ordinal),
+        Text = record.Text.Replace($"{record.Node} reports: ", "", StringComparison.Ordinal),
+    };
+
     /// <summary>Returns the log entries for the changes. An acknowledgment ends with its condition.</summary>
     public static List<CibChange.SetProperty> Entries(IEnumerable<ConditionChange> changes, Configuration seen)
     {

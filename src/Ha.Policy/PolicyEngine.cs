@@ -27,19 +27,20 @@ public static class PolicyEngine
     public static Plan Plan(Cib cib, long now, bool withReasons = true, ValueList<string> keptOrder = default)
     {
         var streaks = FailureStreaks.Of(cib);
-        PolicyRun Schedule(Cib input) =>
-            Scheduler.Run(input, now, withReasons: withReasons, isLive: true, keptOrder: keptOrder);
-        PolicyRun AvoidFlapping(Cib input) => FlappingMoves.Schedule(input, streaks, now, Schedule);
-        PolicyRun AvoidUnready(Cib input) => ReadinessPlacement.Schedule(cib, input, AvoidFlapping);
-        PolicyRun Retry(Cib input) => BannedRetries.Schedule(cib, input, streaks, now, AvoidUnready);
-        var runs = MissingDependencies.Schedule(cib, LiveInput.Of(cib, now), Retry);
+        (cib, var expiresAt) = DefaultExpiry.Of(
+            cib, streaks, now, trial => RunsOf(trial, FailureStreaks.Of(trial), now, false, keptOrder).Run);
+        var runs = RunsOf(cib, streaks, now, withReasons, keptOrder);
         var (run, holds) = (runs.Run, new LiveHolds(runs.Run, cib.Status, streaks));
         ValueList<ResourcePlan> Report(PolicyRun of, LiveHolds waits) =>
             LiveResources.Of(of, waits, withReasons ? SchedulerReport.Read(of, waits.Of) : null);
         var graph = LiveGraph.Of(run, cib.Status, run.Nodes.Count == 0 ? [] : GraphSelection.Select(run), holds);
         return new Plan
         {
-            Graph = graph with { RecheckAt = RecheckAt(runs, cib, now), AssignmentOrder = PlacementOrder.Of(run) },
+            Graph = graph with
+            {
+                RecheckAt = Rules.RuleOutcome.Earlier(RecheckAt(runs, cib, now), expiresAt),
+                AssignmentOrder = PlacementOrder.Of(run),
+            },
             Nodes = withReasons ? LiveNodes.Of(run) : [],
             Resources = withReasons || !cib.Status.Moves.IsEmpty
                 ? runs.Explain(Report(run, holds), other => Report(other, new LiveHolds(other, cib.Status, streaks)))
@@ -69,6 +70,17 @@ public static class PolicyEngine
         one.Properties == other.Properties
         || (OptionReading.HaveSameOptions(one.Properties, other.Properties)
             && Witnesses.Of(one) == Witnesses.Of(other));
+
+    private static MissingDependencies RunsOf(
+        Cib cib, List<FailureStreak> streaks, long now, bool withReasons, ValueList<string> keptOrder)
+    {
+        PolicyRun Schedule(Cib input) =>
+            Scheduler.Run(input, now, withReasons: withReasons, isLive: true, keptOrder: keptOrder);
+        PolicyRun AvoidFlapping(Cib input) => FlappingMoves.Schedule(input, streaks, now, Schedule);
+        PolicyRun AvoidUnready(Cib input) => ReadinessPlacement.Schedule(cib, input, AvoidFlapping);
+        PolicyRun Retry(Cib input) => BannedRetries.Schedule(cib, input, streaks, now, AvoidUnready);
+        return MissingDependencies.Schedule(cib, LiveInput.Of(cib, now), Retry);
+    }
 
     // Returns the next time at which the plan can change without a CIB change; null for never.
     private static long? RecheckAt(MissingDependencies runs, Cib cib, long now)

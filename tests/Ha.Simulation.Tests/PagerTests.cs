@@ -36,6 +36,40 @@ public sealed class PagerTests
         Assert.Single(Alerts(scene), $"-{key}");
     }
 
+    [Fact]
+    public void A_restart_of_the_reporting_daemon_does_not_resolve_an_outage()
+    {
+        using var scene = Serving(2);
+        scene.Cluster.FencingFaults = new FencingFaults { IsDead = true };
+        scene.Cluster.PowerOff("n1");
+        scene.Until(() => Alerts(scene).Contains("+resource-down/web@n2"), seconds: 300);
+        scene.Cluster.PowerOff("n2");
+        scene.Cluster.FencingFaults = FencingFaults.None;
+        scene.Cluster.Boot("n2");
+        scene.Stays(() => scene.Where("web") != "" || !Alerts(scene).Contains("-resource-down/web@n2"), seconds: 120);
+        scene.Cluster.Boot("n1");
+        scene.Until(() => scene.Where("web") != "" && Alerts(scene).Contains("-resource-down/web@n2"));
+    }
+
+    [Fact]
+    public void The_slow_first_start_of_a_new_resource_pages_nobody()
+    {
+        using var scene = new Scene(3, isEmbedded: true, hasPager: true);
+        scene.Apply("fencing.power.agent = fence_lab");
+        foreach (var node in (string[])["n1", "n2", "n3"])
+        {
+            scene.Cluster[node].AgentFaults = new() { MaxDuration = TimeSpan.FromSeconds(18) };
+        }
+
+        scene.Apply("""
+            fencing.power.agent = fence_lab
+            resources { site.agent = "ocf:lab:a", web.agent = "ocf:lab:a" }
+            groups.www.members = [site, web]
+            """);
+        scene.Stays(() => scene.Cluster.Pager!.Alerts.TrueForAll(one => one.Record.Severity != "critical"), seconds: 90);
+        Assert.NotEmpty(scene.Where("web"));
+    }
+
     [Theory]
     [InlineData(2)]
     [InlineData(3)]

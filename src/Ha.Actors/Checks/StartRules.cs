@@ -26,8 +26,11 @@ internal sealed record StartMemory
     /// <summary>The results that ended the last start, until the monitor has taken them over.</summary>
     public CheckedRun? Confirmed { get; init; }
 
-    // A slow start is forgotten gradually.
-    public StartMemory AfterPassed(TimeSpan took) => this with { Usual = new[] { took, Usual / 2 }.Max() };
+    // One start changes it by a factor of two at most, because that start may have waited for a repair.
+    public StartMemory AfterPassed(TimeSpan took) => this with
+    {
+        Usual = Usual is { Ticks: > 0 and var usual } ? new(Math.Clamp(took.Ticks, usual / 2, usual * 2)) : took,
+    };
 }
 
 /// <summary>A start whose agent has succeeded, and which waits for the check.</summary>

@@ -117,8 +117,10 @@ internal static class EpochReasons
     private static string NoQuorum(ReplicaState state, int votes, ValueList<string> away)
     {
         var required = VoteChecks.Quorum(state);
-        return $"No quorum: {votes} of {VoteChecks.Voters(state).Values.Sum()} votes, {required} required. "
-            + $"Start ha on {string.Join(required - votes == 1 ? " or " : ", ", away)}, or repair the network. "
+        var count = $"{votes} of {VoteChecks.Voters(state).Values.Sum()} votes";
+        return (votes < required ? $"No quorum: {count}, {required} required. "
+                : $"No quorum, although {count} are present. A vote was being changed when the cluster stopped, so a missing node may have continued alone. ")
+            + $"Start ha on {string.Join(required - votes <= 1 ? " or " : ", ", away)}, or repair the network. "
             + (LastHostRules.AcceptsConfirmations(state.Log.Cib)
                 ? "If you have verified that all missing hosts are powered off, see 'ha node confirm-off --help'. " : "")
             + "If the missing hosts are permanently lost, see 'ha cluster recover --help'.";

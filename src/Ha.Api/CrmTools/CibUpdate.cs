@@ -14,7 +14,7 @@ internal static class CibUpdate
     public const string SchemaError = "Call failed: Update does not conform to the configured schema";
 
     // The warnings about an element that the reader ignores.
-    private static readonly string[] s_ignored = ["HA4015", "HA4068"];
+    private static readonly string[] s_ignored = ["HA4011", "HA4015", "HA4068"];
 
     private static readonly string[] s_asWhole =
         ["crm_config", "rsc_defaults", "op_defaults", "fencing-topology", "tags"];
@@ -219,7 +219,8 @@ internal static class CibUpdate
         var unknown = now.Items.Where(one => s_ignored.Contains(one.Code)).Select(one => one.Message)
             .Except(old.Items.Select(one => one.Message));
         var error = now.Items.FirstOrDefault(one => one.Severity == Severity.Error)?.Message
-            ?? unknown.FirstOrDefault()?.Replace(" and is ignored", ". Nothing was changed.", StringComparison.Ordinal) ?? "";
+            ?? unknown.FirstOrDefault()?.Replace(" and is ignored", ". Nothing was changed.", StringComparison.Ordinal)
+                .Replace(", so this reference is ignored", ". Nothing was changed.", StringComparison.Ordinal) ?? "";
         return (shown, error.Length > 0 ? null : edited, error);
     }
 

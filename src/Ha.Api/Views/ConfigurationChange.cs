@@ -2,7 +2,6 @@ using Ha.Api.Replies;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Xml.Import;
 using Ha.Policy;
 using Ha.Resources.Agents.BuiltIn;
 
@@ -46,7 +45,7 @@ internal static class ConfigurationChange
         var text = System.Text.Encoding.UTF8.GetBytes(cib.SourceText);
         var file = ClusterFileReader.Read([("cluster.conf", text)], agents: agents.Validation, cluster: nodes);
         return file.Configuration is { } read
-            && ConfigurationDiff.Of(current, EditedConfiguration.WithCibadminConstraints(current, read)).IsEmpty;
+            && ConfigurationDiff.Of(current, FileCompletion.Of(current, read)).IsEmpty;
     }
 
     private static IEnumerable<string> Ids(Configuration configuration) =>

@@ -22,6 +22,23 @@ public static partial class CheckAttributes
     public static ValueList<string> FilesOf(Primitive primitive) => primitive.Meta.FindFirst(Files) is null
         ? [] : ScopeOf(primitive).Texts(Files).Where(IsAbsolute).Take(MaxFiles).ToValueList();
 
+    /// <summary>Gives each new script check of a file the user nobody, unless it names one. A resource whose script
+    /// check is stored without a user keeps the host's default, because its script may need root.</summary>
+    public static Configuration WithUsers(Configuration present, Configuration file)
+    {
+        static bool LacksUser(Resource resource) => resource.Meta.FindFirst(Check) is not null
+            && CheckIn(ScopeOf(resource)) is { Command.IsEmpty: false, User: "" };
+        var old = present.Resources.SelectMany(ResourceTree.Of).Concat(present.Templates).Where(LacksUser)
+            .Select(one => one.Id).ToHashSet(StringComparer.Ordinal);
+        Resource Completed(Resource resource) => !LacksUser(resource) || old.Contains(resource.Id)
+            ? resource : resource with { Meta = [.. resource.Meta.Select(WithUser)] };
+        return file with
+        {
+            Resources = ResourceTree.Map(file.Resources, Completed),
+            Templates = [.. file.Templates.Select(Completed).Cast<Template>()],
+        };
+    }
+
     /// <summary>Validates both settings of a resource in a file, and returns their attributes.</summary>
     internal static IEnumerable<NameValue> Read(FileScope resource)
     {
@@ -76,6 +93,17 @@ public static partial class CheckAttributes
     internal static ValueList<AttributeSet> Without(ValueList<AttributeSet> meta) => meta
         .Select(set => set with { Values = set.Values.Where(pair => !s_names.Contains(pair.Name)).ToValueList() })
         .ToValueList();
+
+    private static AttributeSet WithUser(AttributeSet set) => set with { Values = [.. set.Values.Select(WithUser)] };
+
+    private static NameValue WithUser(NameValue pair) =>
+        pair.Name == Check && HoconDocument.ParseText(pair.Value ?? "").Root is HoconObject body
+            ? pair with
+            {
+                Value = SectionValues.OneLine(HoconWriter.Object(body.Fields.Where(field => field.Name != "user")
+                    .Select(field => (field.Name, field.Value)).Append(("user", HoconWriter.Text("nobody"))))),
+            }
+            : pair;
 
     private static IEnumerable<NameValue> StoredIn(IEnumerable<AttributeSet> meta) =>
         meta.SelectMany(set => set.Values).Where(pair => s_names.Contains(pair.Name));

@@ -35,7 +35,7 @@ internal static class CheckSchema
         Of("status", ValueKind.List, "", "Status codes that mean success in an HTTP check, such as [200, 300-399]; any other is then a failure. By default 200-399 pass, and most of 400-499 cause no restart"),
         Of("command", ValueKind.List, "", "Script and its arguments, run without a shell; exit status 0 means success. An argument can be secret://NAME. "
             + "It gets the environment variables HA_RESOURCE, HA_SERVER_ADDRESS and HA_SERVER_PORT"),
-        Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default keepalived_script if it exists, otherwise root (only for scripts that only root can modify)"),
+        Of("user", ValueKind.Text, "", "Account that runs the script, as USER or USER:GROUP; by default nobody. root runs only scripts that only root can modify"),
         Of("address", ValueKind.Text, "", "Address to connect to; by default the service's virtual IP while the node has it, otherwise 127.0.0.1"),
         Of("port", ValueKind.Integer, "", "Port to connect to; for HTTP by default 80, or 443 with tls"),
         Of("interval", ValueKind.Duration, "2s", "Pause between runs of the check, at least 100ms"),

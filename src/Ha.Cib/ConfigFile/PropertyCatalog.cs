@@ -93,7 +93,7 @@ public static class PropertyCatalog
             ["Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"]),
         new("is-managed", ValueKind.Boolean, "true", "Whether the cluster may start and stop the resource. An unmanaged resource is still monitored"),
         new("maintenance", ValueKind.Boolean, "false", "Whether the resource is in maintenance mode, in which it is not started, stopped or monitored"),
-        new("resource-stickiness", ValueKind.Score, "0", "Score for staying on the current node. A value above the location scores prevents automatic failback"),
+        new("resource-stickiness", ValueKind.Score, "1", "Score for staying on the current node. A value above the location scores prevents automatic failback"),
         new("requires", ValueKind.Word, "fencing",
             "What the resource needs before it can start. With fencing, the cluster must have quorum and must have fenced all failed nodes. "
             + "The value unfencing means the same, because a node that needs unfencing always waits for it before starting resources",
@@ -102,7 +102,7 @@ public static class PropertyCatalog
             + "(regains access) before it starts resources. Automatic for fence_scsi and fence_mpath",
             ["unfencing"]),
         new("migration-threshold", ValueKind.Score, "INFINITY", "Number of failures on a node after which the resource is banned from that node"),
-        new("failure-timeout", ValueKind.Duration, "0", "Time after the last failure at which the fail count is reset; 0 for never"),
+        new("failure-timeout", ValueKind.Duration, "10m", "Time after the last failure at which the fail count is reset; 0 for never. The default waits while a reset would move a resource"),
         new("flapping-window", ValueKind.Duration, "30s",
             "A resource that fails again within this time after a restart is flapping, and its next restart on that node is delayed by 1 s, doubling each time up to 60 s. "
             + "After three such failures it moves to another node; if migration-threshold is set, that decides instead. 0 turns this off for failed monitors, but not for failed starts"),

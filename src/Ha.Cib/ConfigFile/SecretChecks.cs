@@ -21,16 +21,16 @@ public static class SecretChecks
     public static bool IsReference(string value) =>
         s_references.Any(prefix => value.StartsWith(prefix, StringComparison.Ordinal));
 
-    // A parameter such as ssl_key often holds the path of a key file, not the key itself.
-    private static bool IsPathOfKey(string name, string value) =>
-        name.EndsWith("key", StringComparison.OrdinalIgnoreCase) && value.StartsWith('/');
+    /// <summary>True for a secret in plain text. A parameter such as ssl_key often holds only the path of a
+    /// key.</summary>
+    internal static bool IsPlain(string name, string value) => value.Length > 0 && IsSecret(name) && !IsReference(value)
+        && !(name.EndsWith("key", StringComparison.OrdinalIgnoreCase) && value.StartsWith('/'));
 
     internal static void Warn(FileScope? parameters)
     {
         foreach (var item in parameters?.Fields ?? [])
         {
-            if (IsSecret(item.Name) && item.Value is HoconScalar { Text.Length: > 0 } scalar
-                && !IsReference(scalar.Text) && !IsPathOfKey(item.Name, scalar.Text))
+            if (item.Value is HoconScalar scalar && IsPlain(item.Name, scalar.Text))
             {
                 parameters!.Diagnostics.PrivateWarning(
                     "HA2104", item.At, $"{parameters.Join(item.Name)} is a secret in plain text",

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ha.InformationBase.Readiness;
 
 namespace Ha.InformationBase.Model;
 
@@ -10,6 +11,9 @@ public static class AgentDefaults
 {
     /// <summary>The databases' parameter that decides whether a primary without a replica accepts writes.</summary>
     public const string WhenAlone = "when_alone";
+
+    /// <summary>The default of <c>failure-timeout</c>, which applies only where the expiry moves nothing.</summary>
+    public const int FailureTimeoutSeconds = 600;
 
     private static readonly Entry[] s_table =
     [
@@ -51,6 +55,20 @@ public static class AgentDefaults
     /// <summary>Returns the default of <c>critical</c>. A DNS server that does not answer must move no
     /// service.</summary>
     public static bool IsCritical(AgentName? agent) => agent is not { Class: "ocf", Type: "dnsupdate" };
+
+    /// <summary>Returns the default of <c>resource-stickiness</c> for each resource ID. One point keeps a service from
+    /// moving back only to even out the number of resources.</summary>
+    /// <remarks>An import, which turns <c>keep-retrying</c> off, keeps Pacemaker's 0. So does what follows a promoted
+    /// role, because its point would count toward the choice of that role's node.</remarks>
+    public static Func<string, int> StickinessOf(Configuration configuration) =>
+        BooleanText.IsFalse(configuration.ResourceDefaults.EffectiveValue("keep-retrying")) ? static _ => 0
+        : !configuration.Resources.Any(one => one is Clone { IsPromotable: true }) ? static _ => 1
+        : id => ServiceSet.FollowsPromotable(configuration, id) ? 0 : 1;
+
+    /// <summary>True if a <c>migration-threshold</c> in the resource defaults applies. It would keep a database's
+    /// replica stopped, which the primary needs.</summary>
+    public static bool InheritsThreshold(AgentName? agent) =>
+        agent is not { Class: "ha" } || !UnfencedPair.DatabaseTypes.Contains(agent.Type);
 
     /// <summary>Returns the defaults that apply beside the given parameters.</summary>
     /// <param name="agent">The resource's agent.</param>

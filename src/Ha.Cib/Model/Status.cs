@@ -362,6 +362,9 @@ public sealed record FencingRecord
     /// reported success.</summary>
     public const string JoinedAgain = "called off: it joined again with a new program";
 
+    /// <summary>The <see cref="Reason"/> of the cluster test's requests.</summary>
+    public const string ClusterTest = "ha test cluster";
+
     /// <summary>The request's cluster-wide unique ID.</summary>
     public required string Id { get; init; }
 

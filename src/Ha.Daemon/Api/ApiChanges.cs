@@ -7,7 +7,6 @@ using Ha.Daemon.Events;
 using Ha.Hocon;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Xml.Import;
 using Microsoft.AspNetCore.Http;
 
 namespace Ha.Daemon.Api;
@@ -121,13 +120,17 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             return;
         }
 
-        configuration = EditedConfiguration.WithCibadminConstraints(node.View.Cib.Configuration, configuration);
+        configuration = FileCompletion.Of(node.View.Cib.Configuration, configuration);
         var change = Renames.WithOverrides(
             node.View.Cib, new CibChange.SetConfiguration(configuration, BomText.Of(body), expected, ""));
-        var visible = EncodedCibCache.For(ApiServer.RoleOf(context, node.View.Cib.Configuration), node.View.Cib);
+        var role = ApiServer.RoleOf(context, node.View.Cib.Configuration);
+        var visible = EncodedCibCache.For(role, node.View.Cib);
+        var compared = new CibChange.SetConfiguration(configuration, "", null, "");
+        compared = role == AccessRole.Admin
+            ? (CibChange.SetConfiguration)Submission.WithStoredSecrets(compared) : compared;
         await (!isDryRun ? Propose(context, change, consents) : Preview(context, change, consents, plan => plan with
         {
-            Changes = [.. ConfigurationDiff.Of(visible.Configuration, configuration)],
+            Changes = [.. ConfigurationDiff.Of(visible.Configuration, compared.Configuration)],
             Diagnostics = CheckView.Of("cluster.conf", file).Diagnostics,
         }));
     }
@@ -181,7 +184,7 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
         HttpContext context, CibChange change, Consents consents)
     {
         var (before, cancel) = (node.View, context.RequestAborted);
-        if (before.Epoch is EpochState.Active active && ChangeSubmission.IsUnchanged(before, change))
+        if (before.Epoch is EpochState.Active active && Submission.IsUnchanged(before, change))
         {
             return (new ChangeReply
             {

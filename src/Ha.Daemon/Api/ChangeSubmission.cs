@@ -4,6 +4,7 @@ using Ha.Api.CrmTools;
 using Ha.Api.Gate;
 using Ha.Api.Replies;
 using Ha.Api.Views;
+using Ha.Daemon.Hosts;
 using Ha.Health.Records;
 using Ha.InformationBase.Apply;
 using Ha.InformationBase.ConfigFile;
@@ -36,6 +37,13 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
 {
     private static readonly TimeSpan s_reportTimeout = TimeSpan.FromSeconds(2);
 
+    private ConfigurationSecrets? Secrets => node.HostService?.OfConfiguration;
+
+    /// <summary>Returns a change with references for the passwords that are stored already. Only an admin's change may
+    /// be passed, because the result confirms a guessed password.</summary>
+    public CibChange WithStoredSecrets(CibChange change) =>
+        Secrets?.WithStored(node.View.Cib.Configuration, change) ?? change;
+
     /// <summary>Returns the plan of a change with the gate's findings, or why the change is invalid.</summary>
     /// <param name="mayAskHosts">False for a caller who may not make the hosts run agents.</param>
     /// <param name="visible">Hides what the caller may not compare a configuration with; null for nothing.</param>
@@ -43,7 +51,8 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
         ChangeRequest request, bool mayAskHosts, CancellationToken cancel, Func<Cib, Cib>? visible = null)
     {
         var view = node.View;
-        var (change, error) = Complete(view, request);
+        var (change, error) = Complete(
+            view, mayAskHosts ? request with { Change = WithStoredSecrets(request.Change) } : request);
         view = change is CibChange.SetConfiguration && visible is not null
             ? view with { Cib = visible(view.Cib) } : view;
         var input = InputOf(view, change, request, isDryRun: true);
@@ -65,7 +74,7 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
         for (var tries = 1; ; tries++)
         {
             var (nextChange, view) = (node.NextChange(cancel), node.View);
-            var (change, error) = Complete(view, request);
+            var (change, error) = Complete(view, request with { Change = WithStoredSecrets(request.Change) });
             var refusal = ChangeGate.Refusal(
                 await Judge(InputOf(view, change, request, isDryRun: false), error, mayAskHosts: true, cancel));
             var outcome = refusal is null
@@ -95,8 +104,9 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
 
     /// <summary>True if the cluster already has a configuration. That is decided here and not when the change is
     /// applied, because all releases must compute the same state from the log.</summary>
-    public static bool IsUnchanged(ReplicaView view, CibChange change) =>
-        NodeCompletion.Of(view, WithStateConstraints(view, change)) is (CibChange.SetConfiguration set, null)
+    public bool IsUnchanged(ReplicaView view, CibChange change) =>
+        NodeCompletion.Of(view, WithStateConstraints(view, WithStoredSecrets(change)))
+            is (CibChange.SetConfiguration set, null)
         && ConfigurationChange.IsUnchanged(view.Cib, set);
 
     private GateInput InputOf(ReplicaView view, CibChange change, ChangeRequest request, bool isDryRun) =>
@@ -114,7 +124,8 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
 
         if (mayAskHosts && input is { Next: { } next, IsTakeover: false })
         {
-            input.Hosts = await node.InspectHosts(next, cancel);
+            input.Hosts = await node.InspectHosts(
+                Secrets?.Inspectable(node.View.Cib.Configuration, next) ?? next, cancel);
         }
 
         return ChangeGate.Judge(input);
@@ -146,8 +157,19 @@ internal sealed class ChangeSubmission(INodeGateway node, Func<long> now, Access
     private async Task<ChangeOutcome> Propose(
         ReplicaView view, CibChange change, ChangeRequest request, CancellationToken cancel)
     {
-        // A change that makes the scheduler throw must fail here. Once committed, it would crash each coordinator.
         var cib = view.Cib;
+
+        // pcs and the tools built on it compare what they have written with what they read back.
+        if (change is CibChange.SetConfiguration plain && !request.IsFromTool && Secrets is { } secrets)
+        {
+            (change, var error) = await secrets.Create(cib.Configuration, plain, cancel);
+            if (error.Length > 0)
+            {
+                return new ChangeOutcome.Fail($"The configuration was not changed, because its passwords could not be stored as secrets. {error}");
+            }
+        }
+
+        // A change that makes the scheduler throw must fail here. Once committed, it would crash each coordinator.
         PolicyEngine.Plan(CibChanges.Apply(cib, change).Cib, now(), withReasons: change is CibChange.SetConfiguration);
         CibChange?[] steps = request.IsFromTool || change is CibChange.ConfirmOff ? []
             : [NewResources.Record(cib, change), .. DatabaseRecords.Releases(cib), .. MemberRoles.Before(cib, change)];

@@ -5,6 +5,7 @@ using Ha.Health.Alerts;
 using Ha.Health.Facts;
 using Ha.Hocon;
 using Ha.InformationBase.Model;
+using Ha.InformationBase.Records;
 using Ha.Resources.Agents;
 
 namespace Ha.Daemon.Events;
@@ -41,9 +42,6 @@ internal sealed class LocalEventLog : IDisposable
     // True if the previous daemon reported lost quorum. The replica of this daemon will not report its return.
     private bool _hasInheritedOutage;
 
-    // The conditions that the previous daemon reported, and could not end before it stopped or was fenced.
-    private readonly List<ConditionChange> _inheritedConditions;
-
     public LocalEventLog(
         string directory, Func<ReplicaView> view, IAlertReceiver receiver,
         Func<CibChange, Task<ChangeOutcome>> propose, TimeProvider time, Action<string> warn)
@@ -57,8 +55,11 @@ internal sealed class LocalEventLog : IDisposable
         _hasInheritedOutage = _pending.Select(one => one.Details.GetValueOrDefault("desc"))
             .LastOrDefault(state => state is OutageEvents.QuorumLost or OutageEvents.QuorumRegained)
             is OutageEvents.QuorumLost;
-        _inheritedConditions = [.. OpenConditions().Select(ChangeOf)];
+        Inherited = [.. OpenConditions().Select(one => ConditionMachine.WithoutObserver(ChangeOf(one).Record))];
     }
+
+    /// <inheritdoc cref="ConditionPorts.Inherited"/>
+    public IReadOnlyList<ConditionRecord> Inherited { get; }
 
     /// <summary>What this node did since it left its epoch, and the failures that it has not committed yet.</summary>
     public LocalFacts Facts { get; private set; } = LocalFacts.None;
@@ -103,17 +104,7 @@ internal sealed class LocalEventLog : IDisposable
     }
 
     /// <summary>Records the beginning or the end of a condition that this node saw without quorum.</summary>
-    public void Add(ConditionChange change)
-    {
-        lock (_gate)
-        {
-            // The previous daemon has already sent that alert, and this one will send its end.
-            if (_inheritedConditions.RemoveAll(one => one.Record.Key == change.Record.Key) == 0 || change.IsOver)
-            {
-                Add(ConditionAlerts.LocalEventOf(change), _view());
-            }
-        }
-    }
+    public void Add(ConditionChange change) => Add(ConditionAlerts.LocalEventOf(change), _view());
 
     /// <summary>Records when a lost node was last heard.</summary>
     public void AddSilence(string node, DateTimeOffset since) => Add(
@@ -173,11 +164,6 @@ internal sealed class LocalEventLog : IDisposable
             {
                 _hasInheritedOutage = false;
                 Add(new LocalEvent.QuorumRegained());
-            }
-
-            while (view.IsActive && _inheritedConditions is [var open, ..])
-            {
-                Add(open with { IsOver = true });
             }
 
             if (view.IsActive)

@@ -19,7 +19,8 @@ internal sealed class JoinedKeys(NodeSettings settings, INodeGateway node)
     /// <summary>Records the key, and returns true on success.</summary>
     public async Task<bool> Record(uint id, string key, CancellationToken cancel)
     {
-        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        // A new cluster has no epoch to wait for until enough hosts have joined.
+        for (var attempt = 0; attempt < MaxAttempts && (node.View.CommitIndex > 0 || node.View.IsActive); attempt++)
         {
             if (node.View.IsActive && await TryCommit(id, key, cancel))
             {

@@ -91,7 +91,10 @@ internal sealed partial class NodeHost
         {
             _localEvents.Add(change);
             SignalChange();
-        })));
+        })
+    {
+        Inherited = _localEvents.Inherited,
+    }));
 
     private IReadOnlyList<AlertCounts> AlertTotals() =>
     [

@@ -19,7 +19,7 @@ internal static class NodeKeyFile
     public static string Create(string path) =>
         File.Exists(path) ? "" : PrivateFile.Write(path, NodeKey.Write(ClusterKey.Generate()));
 
-    /// <summary>Returns the public key of a joining host, which gets a key if it has none, or else an error.</summary>
+    /// <summary>Returns the public key of this host, which gets a key if it has none, or else an error.</summary>
     public static (string Key, string Error) Ensure(NodeSettings settings)
     {
         var path = PathOf(settings);

@@ -53,10 +53,14 @@ internal sealed partial class HostService : IDisposable
         _port = new PortChange(settings);
         Shutdown = new JointShutdown(settings, node, leave);
         Secrets = new SecretSharing(settings, () => node.View.LinkMembers, IsWitness, warn);
+        OfConfiguration = settings.IsEmbedded ? new ConfigurationSecrets(settings.OpenSecrets(), Secrets.Add) : null;
         _ = Secrets.Run(_ended.Token);
     }
 
     public SecretSharing Secrets { get; }
+
+    /// <summary>Null with corosync, whose nodes share no secrets.</summary>
+    public ConfigurationSecrets? OfConfiguration { get; }
 
     public JointShutdown Shutdown { get; }
 

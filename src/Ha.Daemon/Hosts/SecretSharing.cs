@@ -160,6 +160,34 @@ internal sealed class SecretSharing(
         return [AnswerOf(name, isChanged: true) with { LastChangedOn = other }, .. sent, .. missing];
     }
 
+    /// <summary>Stores new secrets on all connected nodes, and returns an error or an empty string.</summary>
+    public async Task<string> Add(Dictionary<string, string> values, CancellationToken cancel)
+    {
+        try
+        {
+            if (values.Select(one => SecretStore.Validate(one.Key, one.Value)).FirstOrDefault(error => error != "")
+                is { } invalid)
+            {
+                return invalid;
+            }
+
+            if (_file.All().Length + values.Count > SharedSecretFile.MaxSecrets)
+            {
+                return $"The limit of {SharedSecretFile.MaxSecrets} cluster-wide secret names is reached. Use 'ha secret set' with a name that you no longer need, and write \"secret://NAME\".";
+            }
+
+            var version = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+            _file.Merge(values.Select(one => new SharedSecret(one.Key, one.Value, version, settings.Name, 0)));
+            Wake();
+            return (await Exchange(connected(), "", cancel)).FirstOrDefault(answer => answer.State != HostAnswer.Ok)
+                is { } failed ? $"{failed.Node} has not received them. Check 'ha status', and try again. {failed.Text}" : "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            return e is JsonException ? $"{SharedSecretFile.FileName} is damaged." : e.Message;
+        }
+    }
+
     /// <summary>Sets or removes a node's own value. The answer has the state
     /// <see cref="HostAnswer.KeptLocal"/>.</summary>
     public static HostAnswer SetLocal(SharedSecretFile file, string node, HostRequest request)

@@ -144,11 +144,9 @@ internal static class ExporterSamples
         MetricsSnapshot snapshot, Resource top, Plan plan, Cib cib, ILookup<string, NodeState> nodesOf)
     {
         var all = ResourceTree.Of(top).ToList();
-        var threshold = all.Select(one => one.Meta.EffectiveValue("migration-threshold"))
-            .FirstOrDefault(value => value is not null)
-            ?? cib.Configuration.ResourceDefaults.EffectiveValue("migration-threshold") ?? "INFINITY";
         foreach (var primitive in all.OfType<Primitive>())
         {
+            var threshold = MetaAttributes.ThresholdOf(cib.Configuration, primitive.Id)?.Value ?? "INFINITY";
             if (plan.Resources.FirstOrDefault(found => found.Id == primitive.Id) is not { } known)
             {
                 continue;

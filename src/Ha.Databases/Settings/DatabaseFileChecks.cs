@@ -8,8 +8,6 @@ namespace Ha.Databases.Settings;
 /// lose data.</summary>
 public static class DatabaseFileChecks
 {
-    private const string Threshold = "migration-threshold";
-
     /// <summary>Returns all primitives that use the given agent.</summary>
     public static IEnumerable<Primitive> PrimitivesOf(Configuration configuration, AgentName agent) =>
         configuration.Resources.SelectMany(ResourceTree.Of).OfType<Primitive>()
@@ -32,7 +30,7 @@ public static class DatabaseFileChecks
                 "HA2119", limit.Origin,
                 $"'{primitive.Id}': with migration-threshold = {count}, a replica stays stopped after that many failures, although it could run again. "
                 + "Commits on the primary can then block while they wait for a replica",
-                $"set meta.migration-threshold = INFINITY for '{primitive.Id}'", diagnostics);
+                $"remove migration-threshold from '{primitive.Id}'", diagnostics);
         }
     }
 
@@ -53,11 +51,7 @@ public static class DatabaseFileChecks
     /// <summary>Returns the migration-threshold that applies to a database, unless it sets no limit.</summary>
     public static NameValue? FiniteThreshold(Configuration configuration, string id)
     {
-        var threshold = configuration.Resources.SelectMany(ResourceTree.Of)
-            .Where(one => ResourceTree.Of(one).Any(part => part.Id == id)).Reverse()
-            .Select(one => (one is Primitive primitive ? configuration.WithTemplate(primitive) : one).Meta)
-            .Append(configuration.ResourceDefaults).Select(sets => sets.FindFirst(Threshold))
-            .FirstOrDefault(pair => pair is not null);
+        var threshold = MetaAttributes.ThresholdOf(configuration, id);
         return int.TryParse(threshold?.Value, CultureInfo.InvariantCulture, out var count)
             && count is > 0 and < 1_000_000
             ? threshold : null;

@@ -53,6 +53,14 @@ internal static class HealthRules
             && !IsOfEarlierAbsence(view.Cib, plan, record)))
         .DistinctBy(record => record.Target);
 
+    /// <summary>Returns the last fencing of each running node, if a user asked for it and it has failed.</summary>
+    public static IEnumerable<FencingRecord> FailedRequests(Cib cib, Plan plan) => LastFailures(cib.Status.Fencing)
+        .Where(record => record is
+            { TransitionKey: "", Error: not FencingRecord.JoinedAgain, Reason: not FencingRecord.ClusterTest }
+            && cib.Status.Find(record.Origin) is null
+            && record.CompletedAt > cib.Status.Find(record.Target)?.ProcessSince
+            && plan.Nodes.Any(node => node is { IsOnline: true, IsUnclean: false } && node.Name == record.Target));
+
     // The target's daemon has started or stopped since the failure, and a new attempt has not been made yet.
     private static bool IsOfEarlierAbsence(Cib cib, Plan plan, FencingRecord failed) =>
         failed.CompletedAt <= cib.Status.Find(failed.Target)?.ProcessSince

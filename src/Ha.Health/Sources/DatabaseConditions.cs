@@ -31,7 +31,11 @@ internal static class DatabaseConditions
 
     public static readonly ConditionKind FailureLimit = new(
         "database-failure-limit", Severity.Info, "A database has a finite migration-threshold, which can stop a healthy replica.",
-        "Set it to INFINITY.") { IsChosen = true };
+        "Remove that setting.") { IsChosen = true };
+
+    public static readonly ConditionKind OpenReplication = new(
+        "database-replication-open", Severity.Info, "MariaDB's or MySQL's replication user has no password.",
+        "Give it one, and set `replication_password`.");
 
     // A replica keeps replicating while its daemon restarts, and the new agent needs a moment to report that.
     private const int ReportSeconds = 30;
@@ -108,7 +112,14 @@ internal static class DatabaseConditions
         {
             yield return FailureLimit.Of(
                 id, $"{id} has migration-threshold = {threshold}, so earlier failures can keep a healthy replica stopped and block commits.",
-                $"Set meta.migration-threshold = INFINITY for {id}.");
+                $"Remove migration-threshold from {id}.");
+        }
+
+        if (GeneratedPasswords.IsMissing(database.Cib.Configuration, id))
+        {
+            yield return OpenReplication.Of(
+                id, $"The replication user of {id} has no password, so anyone who can connect to its servers can read all changes.",
+                "Give that user a password with ALTER USER on the primary, store it with 'ha secret set replicator', and set replication_password = \"secret://replicator\".");
         }
 
         if (database.Parameter("synchronous") == "off" && database.Parameter("max_loss") is { } limit)

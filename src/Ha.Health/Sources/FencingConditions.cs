@@ -12,6 +12,10 @@ internal static class FencingConditions
         "fencing-failed", Severity.Warning, "A node could not be fenced, so its resources cannot fail over.",
         "Repair the fence device. If you have verified that the node is off, confirm that.");
 
+    public static readonly ConditionKind RequestFailed = new(
+        "fence-request-failed", Severity.Warning, "A requested fencing of a running node has failed, so a failover may fail too.",
+        "Repair the fence device, and fence the node again. A restart of ha on that node also ends the warning.");
+
     public static readonly ConditionKind NoWatchdog = new(
         "watchdog-missing", Severity.Warning, "A node has neither a fence device nor a working watchdog.",
         "Run `ha check` on that node.");
@@ -63,6 +67,10 @@ internal static class FencingConditions
                node.Name,
                $"{node.Name} cannot be fenced. It has no fence device and has not reported a working watchdog. If it fails, no resource fails over until you confirm that it is powered off.",
                $"ha check  (on {node.Name})"),
+        .. from failed in HealthRules.FailedRequests(input.Cib, input.Plan)
+           select RequestFailed.Of(
+               failed.Target, $"The last attempt to fence {failed.Target} failed, so its resources may be unable to fail over: {failed.Error}",
+               $"ha node fence {failed.Target}  (run this after you have repaired the device; it reboots {failed.Target})"),
         .. Unproven(input.Cib),
         .. Uncovered(input.Cib),
         .. from record in WrongDevice.AllOf(input.Cib.Configuration)

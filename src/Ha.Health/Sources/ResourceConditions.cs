@@ -138,7 +138,7 @@ internal static class ResourceConditions
             return resource.StopAwaits;
         }
 
-        return HealthRules.LacksPromotion(resource) && MayBeFoundRunning(resource) && !resource.ActiveOn.IsEmpty
+        return MayBeFoundRunning(resource)
             ? $"its state on {CauseText.Join(resource.UnprobedOn)} is not known yet (waiting for a probe there)" : null;
     }
 

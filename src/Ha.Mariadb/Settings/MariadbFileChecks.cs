@@ -13,13 +13,6 @@ internal static class MariadbFileChecks
     {
         foreach (var primitive in DatabaseFileChecks.PrimitivesOf(configuration, MariadbSettings.Metadata.Agent))
         {
-            if (primitive.Parameters.FindFirst("replication_password") is null)
-            {
-                DatabaseFileChecks.Warn(
-                    "HA2163", primitive.Origin, $"'{primitive.Id}': the replication user has no password, so anyone who can connect to "
-                    + "the server can read all changes", "run 'ha secret set replicator', and set replication_password = \"secret://replicator\"", diagnostics);
-            }
-
             DatabaseFileChecks.CheckWhenAlone(configuration, primitive, diagnostics);
             DatabaseFileChecks.Check(configuration, primitive, diagnostics);
         }

@@ -59,8 +59,8 @@ internal static class BannedRetries
         return run;
     }
 
-    // A failed stop or probe leaves the resource's state unknown.
-    private static bool MayRetry(Cib cib, FailureStreak streak) =>
+    /// <summary>False after a failed stop or probe, which leaves the resource's state unknown.</summary>
+    public static bool MayRetry(Cib cib, FailureStreak streak) =>
         streak.Failure is not ({ Operation: OperationName.Stop } or { Operation: OperationName.Monitor,
             Interval.Ticks: 0 })
         && ServiceSet.Of(cib.Configuration, streak.ResourceId) is not null

@@ -73,7 +73,7 @@ internal static class FlappingMoves
     }
 
     private static bool MustLeave(Cib cib, FailureStreak streak) => streak.Count >= FailureStreaks.MoveAfter
-        && MetaAttributes.Of(cib.Configuration, InstanceId.ResourceOf(streak.ResourceId), "migration-threshold") is null;
+        && MetaAttributes.ThresholdOf(cib.Configuration, streak.ResourceId) is null;
 
     private static bool IsActiveElsewhere(Cib cib, FailureStreak streak) => streak.Count > 1 && cib.Status.Nodes.Any(
         state => state.Name != streak.Node && state.History.Any(history => history.ResourceId == streak.ResourceId

@@ -86,11 +86,16 @@ internal static class ReadinessPlacement
         // A problem that all nodes have does not distinguish them.
         var distinguishing = needs.FindAll(id => !nodes.TrueForAll(node => On(node, id).IsNotReady));
         var unready = others.FindAll(node => distinguishing.Exists(id => On(node, id).IsNotReady));
-        var lost = distinguishing.FindAll(id => holders.Exists(node => MustLeave(node, id, members)));
+        var lost = distinguishing.Union(needs.Where(id => others.Exists(node => WasBlocked(node, id))))
+            .Where(id => holders.Exists(node => MustLeave(node, id, members))).ToList();
         var choices = new List<IEnumerable<PolicyNode>>();
         if (lost.Count > 0 && holders.TrueForAll(node => node.Name != move?.ToNode))
         {
             choices.Add([.. holders, .. unready, .. others.Where(node => !lost.TrueForAll(id => IsStable(node, id)))]);
+
+            // Only a new attempt shows whether an earlier block still exists.
+            choices.Add(nodes.Except(
+                others.Where(node => needs.TrueForAll(id => WasBlocked(node, id) || IsStable(node, id)))));
         }
 
         if (holders.Count > 0 && move is null)
@@ -134,6 +139,10 @@ internal static class ReadinessPlacement
     }
 
     private static bool HasLastingOutage(ResourceReadiness one) => one is { MustLeave: true, IsChanging: false };
+
+    // The service was unreachable on that node, and has been reached on another since.
+    private static bool WasBlocked(PolicyNode node, string id) =>
+        On(node, id) is { IsFromLastRun: true, IsFirstTried: true, IsStillUnreachable: false, IsChanging: false };
 
     private static bool IsStable(PolicyNode node, string id) =>
         On(node, id) is { State: ReadinessStates.Ready, IsChanging: false };

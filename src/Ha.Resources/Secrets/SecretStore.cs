@@ -135,6 +135,9 @@ public sealed partial class SecretStore(string directory, string? credentialDire
         }
     }
 
+    /// <summary>Returns the value of a reference; null if it cannot be read.</summary>
+    public string? ValueOf(string reference) => Find(reference, out var secret).Length == 0 ? secret : null;
+
     /// <summary>Returns the names of the secrets stored on this node.</summary>
     public IReadOnlyList<string> Names() => Directory.Exists(directory)
         ? [.. Directory.EnumerateFiles(directory).Select(path => Path.GetFileName(path)!)

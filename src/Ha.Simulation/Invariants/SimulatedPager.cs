@@ -10,7 +10,6 @@ namespace Ha.Simulation.Invariants;
 internal sealed class SimulatedPager(SimulatedCluster cluster) : Checker(cluster)
 {
     private readonly SortedDictionary<string, ConditionRecord> _open = new(StringComparer.Ordinal);
-    private readonly HashSet<(string Host, int Incarnation)> _joined = [];
     private (long Epoch, long Index) _last;
 
     /// <summary>All alerts so far.</summary>
@@ -23,7 +22,11 @@ internal sealed class SimulatedPager(SimulatedCluster cluster) : Checker(cluster
         ConditionActor.PropsOf(host.Node!, new ConditionPorts(
             incarnation,
             (view, now) => Task.FromResult(new HealthInput(view, PolicyEngine.Plan(view.Cib, now), now, host.Local)),
-            () => host.Local.HasLostQuorum, Receive)),
+            () => host.Local.HasLostQuorum, Receive)
+        {
+            Inherited = [.. Open.Where(one => one.Key.EndsWith($"@{host.Name}", StringComparison.Ordinal))
+                .Select(ConditionMachine.WithoutObserver)],
+        }),
         "conditions");
 
     /// <inheritdoc/>
@@ -36,13 +39,6 @@ internal sealed class SimulatedPager(SimulatedCluster cluster) : Checker(cluster
             {
                 Receive(change);
             }
-        }
-
-        // A real daemon ends the alerts of its predecessor from a file, which is not simulated.
-        if (moved.View.IsActive && _joined.Add((host.Name, host.Incarnation)))
-        {
-            _open.Keys.Where(key => key.EndsWith($"@{host.Name}", StringComparison.Ordinal)).ToList()
-                .ForEach(key => _open.Remove(key));
         }
     }
 

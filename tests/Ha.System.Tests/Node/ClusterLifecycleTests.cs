@@ -69,6 +69,19 @@ public sealed class ClusterLifecycleTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_password_in_a_file_is_stored_on_all_nodes_and_in_no_log()
+    {
+        var file = $"{_cluster.Root}/cluster.conf";
+        await File.AppendAllTextAsync(file, "\nresources.more { agent = \"ocf:test:app\", params.password = MARK1 }");
+        await _cluster.Ok("n2", $"apply {file} --no-agents --wait 2m");
+        Eventually.True(() => _cluster.Operations.Any(line => line.EndsWith(" MARK1", StringComparison.Ordinal)));
+        Assert.False((bool)(await _cluster.Ok("n3", $"apply {file} --no-agents"))["changed"]!);
+        var logs = Directory.GetFiles(_cluster.Root, "log.db*", SearchOption.AllDirectories);
+        Assert.NotEmpty(logs);
+        Assert.DoesNotContain(logs, log => File.ReadAllText(log).Contains("MARK1", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_copy_of_a_running_node_cannot_change_its_address()
     {
         var copy = Directory.CreateDirectory($"{_cluster.Root}/copy/etc").FullName;

@@ -173,6 +173,7 @@ public sealed class CibAdminTests
         "~ cluster.properties.fencing-enabled")]
     [InlineData("-D|-X|<rsc_location id='a-2'/>", "- constraints.location.a")] // the resource has its name
     [InlineData("-M|-X|<cib admin_epoch='5'/>", "107")]
+    [InlineData("-M|-X|<primitive id='a'><meta_attributes id-ref='gone'/></primitive>", "78")]
     [InlineData("-D|-o|nodes|-X|<node id='2'/>", "107")]
     [InlineData("-C|-o|resources|-X|<primitive id='b' class='nonsense' type='cron'/>", "78")]
     [InlineData("-M|-X|<nvpair id='a-meta-target-role' value='Started'/>", "+ resources.a.meta")]

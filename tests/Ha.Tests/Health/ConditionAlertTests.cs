@@ -115,7 +115,7 @@ public sealed class ConditionAlertTests : IAlertReceiver
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_next_daemon_ends_the_alerts_that_a_node_sent_by_itself(bool isCommitted)
+    public void The_next_daemon_inherits_the_alerts_that_a_node_sent_by_itself(bool isCommitted)
     {
         var folder = Directory.CreateTempSubdirectory("ha-conditions-");
         LocalEventLog Open() => new(
@@ -133,7 +133,9 @@ public sealed class ConditionAlertTests : IAlertReceiver
         _world.HasQuorum = true;
         using (var second = Open())
         {
-            second.OnStateChanged();
+            var open = Assert.Single(second.Inherited);
+            Assert.Equal(("no-quorum", "No quorum."), (open.Key, open.Text));
+            second.Add(ConditionMachine.ObservedBy("n1", new ConditionChange(open, IsOver: true)));
             Eventually.True(() => second.Counts is [{ Delivered: 1, Waiting: 0 }]);
         }
 

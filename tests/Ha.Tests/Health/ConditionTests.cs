@@ -51,6 +51,8 @@ public sealed class ConditionTests
         ["witness-store-failed/n2"] = Store("timeout"),
         ["witness-store-not-ready"] = Store(StoreReport.Pass(0)),
         ["fence-device-missing"] = Commands("meta power target-role Stopped", "meta power target-role -"),
+        ["fence-request-failed/n3"] = Commands(
+            "pass 5; answer fence - on n3 rc 1; fence n3; settle", "answer fence - on n3 ok; fence n3; settle"),
         ["fence-device-wrong/power/n3"] = Wrong("power"),
         ["fence-status-failed/power/n3"] = new(
             world => world.Apply(new UnreadableStatus("power", "n3", "n1", "no such plug").Store()),
@@ -105,6 +107,7 @@ public sealed class ConditionTests
         ["database-writes-blocked/db"] = new(LoseReplication, world => world.Do("transient n2 postgresql-lag-db 0")),
         ["database-read-only/db"] = new(DemoteSite, world => world.Do("transient n2 postgresql-upstream-db Primary")),
         ["database-failure-limit/db"] = File(Database + "clones.dbs.meta.migration-threshold = 3"),
+        ["database-replication-open/db"] = File(Database + "resources.db.agent = \"ha:mariadb\""),
         ["node-not-joined/n4"] = Option(MemberList.Option, Members(4)),
         ["node-keys-pending"] = new(AwaitKeys, world => world.Do($"transient n3 {AttributeKeys.NodeKey.Name} c")),
         ["key-rotation-unfinished"] = Attribute(AttributeKeys.KeyRotation.Name, "true"),

@@ -85,7 +85,7 @@ public sealed class SafetyCheckTests
     }
 
     [Theory]
-    [InlineData("rsc-defaults.migration-threshold = 3", "HA2119")]
+    [InlineData("rsc-defaults.migration-threshold = 3", "")]
     [InlineData("rsc-defaults.migration-threshold = 3, resources.db.meta.migration-threshold = INFINITY", "")]
     [InlineData("cluster.properties.enable-startup-probes = false", "HA2103")]
     [InlineData("constraints.location.l { rsc = db-clone, node = a, score = 5, resource-discovery = never }", "HA2103")]

@@ -25,9 +25,9 @@ public sealed class LargeStatusTests
 
         var view = new ReplicaView("n1", world.Cib, new EpochState.Active(2, ["n1", "n2"], "n1"), 9, ["n1", "n2"]);
         var status = StatusView.Of(view, PolicyEngine.Plan(world.Cib, world.Now), world.Now);
-        Assert.Equal(15, status.Attention.Count(item => item.Text.StartsWith('r')));
+        Assert.Equal(10, status.Attention.Count(item => item.Text.StartsWith('r')));
         var lines = StatusText.Of(status).Split("\n\n")[0].Split('\n');
         Assert.Single(lines, one => one.StartsWith("  ! ", StringComparison.Ordinal));
-        Assert.Equal((9, "      and 9 more      ha conditions list"), (lines.Length, lines[^1]));
+        Assert.Equal((9, "      and 4 more      ha conditions list"), (lines.Length, lines[^1]));
     }
 }

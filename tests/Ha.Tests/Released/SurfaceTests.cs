@@ -127,9 +127,11 @@ public abstract class SurfaceTests(string release)
     [Fact]
     public void Every_key_of_the_cluster_file_has_its_default()
     {
-        // CHANGELOG.md has the upgrade step for the one default that is safer now.
+        // CHANGELOG.md has the upgrade steps for the defaults that are safer now.
         var recorded = Section(ClusterKeys)
             .Select(line => line.Replace(" (accepted, without effect)", "", StringComparison.Ordinal)
+                .Replace("resource-stickiness = 0", "resource-stickiness = 1", StringComparison.Ordinal)
+                .Replace("failure-timeout = 0", "failure-timeout = 10m", StringComparison.Ordinal)
                 .Replace("confirm-removals = false", "confirm-removals = true", StringComparison.Ordinal));
         var agents = BuiltInAgents.Catalog;
         SchemaSection[] sections =

@@ -63,6 +63,17 @@ public sealed class ProviderAddressTests : IProviderCommand, IDisposable
         Assert.Equal((0, ""), await Start());
     }
 
+    [Theory, InlineData(5, OcfExit.Ok), InlineData(120, OcfExit.Failed)]
+    public async Task Only_a_restart_in_place_needs_no_answer(int stoppedSeconds, int expected)
+    {
+        await Start();
+        _outage = s_unreachable;
+        await Hold(600);
+        await _addresses.Release("vip");
+        _time.Advance(TimeSpan.FromSeconds(stoppedSeconds));
+        Assert.Equal(expected, (await Start()).Item1);
+    }
+
     [Fact]
     public async Task An_unreachable_API_only_degrades_the_address()
     {

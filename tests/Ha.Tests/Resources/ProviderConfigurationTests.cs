@@ -33,7 +33,6 @@ public sealed class ProviderConfigurationTests
     [InlineData("params.servers = \"n1=a, n2=a\"", "HA2184")]
     [InlineData("params.servers = \"web-1=n1\"", "HA2251")]
     [InlineData("op.start.timeout = 10s", "HA2251")]
-    [InlineData("meta = null", "HA2251")]
     [InlineData("} clones.c { of = a", "HA2250")]
     public void A_file_is_checked(string change, string codes)
     {

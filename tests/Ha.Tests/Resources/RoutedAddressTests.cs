@@ -219,7 +219,7 @@ public sealed class RoutedAddressTests
 
     [Theory]
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp }, meta.failure-timeout = 1m""", "")]
-    [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp }""", "HA2185")]
+    [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp }""", "")]
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, announce = bgp, cidr_netmask = 24 }""", "HA2184")]
     [InlineData("""agent = "ha:vip", params { ip = "fe80::1", announce = bgp }""", "HA2184")]
     [InlineData("""agent = "ha:vip", params { ip = 192.0.2.1, lease = 1s }""", "HA2184")]

@@ -13,7 +13,7 @@ namespace Ha.Api.Procedures.ClusterTests;
 /// <summary>The driver's part in each phase of a step of a <see cref="ClusterTest"/>. Pure functions.</summary>
 internal static class TestSteps
 {
-    public const string Reason = "ha test cluster";
+    public const string Reason = FencingRecord.ClusterTest;
 
     // How long a problem may last when nothing is left to start, to boot or to catch up.
     private const int PatienceSeconds = 60;

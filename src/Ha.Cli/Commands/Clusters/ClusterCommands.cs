@@ -230,7 +230,11 @@ internal static class ClusterCommands
             };
         }
 
-        var error = SetupSteps.SaveFiles(settings, config, self, list, ClusterKey.Write(ClusterKey.Generate()));
+        // Each other node gets its key into the list when it joins, so the shared key never suffices.
+        var (key, error) = NodeKeyFile.Ensure(settings with { Name = self });
+        list = list with { Nodes = [.. list.Nodes.Select(node => node.Name == self ? node with { Key = key } : node)] };
+        error = error.Length > 0 ? error
+            : SetupSteps.SaveFiles(settings, config, self, list, ClusterKey.Write(ClusterKey.Generate()));
         if (error.Length > 0)
         {
             return call.Fail(ExitCode.Refused, error);

@@ -14,8 +14,8 @@ using Ha.Daemon.Settings;
 using Ha.Daemon.WitnessStore;
 using Ha.InformationBase.ConfigFile;
 using Ha.InformationBase.Model;
-using Ha.InformationBase.Xml.Import;
 using Ha.Resources.Linux;
+using Ha.Resources.Secrets;
 using Ha.Resources.Watchdog;
 
 namespace Ha.Cli.Commands.Config;
@@ -173,7 +173,8 @@ internal static class FileCommands
                 return call.Fail(error!);
             }
 
-            var lines = ConfigurationDiff.Of(cib.Configuration, Completed(cib.Configuration, configuration));
+            var lines = ConfigurationDiff.Of(
+                cib.Configuration, Comparable(call, cib.Configuration, Completed(cib.Configuration, configuration)));
             call.Print(
                 new PlanReply
                 {
@@ -229,7 +230,9 @@ internal static class FileCommands
                 configuration, input.Text, parsed.GetValue(expected), parsed.GetValue(flags.Reason) ?? "");
             code = await ChangeRun.Send(call, client, parsed, flags, state, cib, change, null, now, cancel, file: path);
             return code == ExitCode.Ok && parsed.GetValue(flags.DryRun) && parsed.GetValue(exitCode)
-                && !ConfigurationDiff.WithDefaults(cib.Configuration, configuration).IsEmpty ? ExitCode.Differs : code;
+                && !ConfigurationDiff.WithDefaults(
+                    cib.Configuration, Comparable(call, cib.Configuration, configuration)).IsEmpty
+                ? ExitCode.Differs : code;
         });
         return command;
     }
@@ -248,8 +251,13 @@ internal static class FileCommands
 
     // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.
     private static Configuration Completed(Configuration committed, Configuration file) =>
-        EditedConfiguration.WithCibadminConstraints(
-            committed, file.Nodes.IsEmpty ? ClusterNodes.OfConfigured(committed).Complete(file) : file);
+        FileCompletion.Of(committed, file.Nodes.IsEmpty ? ClusterNodes.OfConfigured(committed).Complete(file) : file);
+
+    // A password in the file equals the secret that the cluster has made of it. Only root can read that.
+    private static Configuration Comparable(Invocation call, Configuration committed, Configuration file) =>
+        PlainSecrets.WithStored(
+            committed, new CibChange.SetConfiguration(file, "", null, ""),
+            new SecretStore(Path.Combine(call.StateDirectory, "secrets"), null).ValueOf).Configuration;
 
     private static async Task<(int Code, ClusterFile? File)> Load(
         Invocation call, string path, ClusterFileInput input, bool agents, CancellationToken cancel)

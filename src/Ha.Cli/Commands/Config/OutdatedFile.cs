@@ -72,9 +72,7 @@ internal static class OutdatedFile
 
     private static string FullPath(string path) => path == "-" ? path : Path.GetFullPath(path);
 
-    private static string RecordPath(Invocation call) => Path.Combine(
-        call.Socket == NodeClient.DefaultSocket ? "/var/lib/ha" : Path.GetDirectoryName(call.Socket) ?? "/",
-        "file-revisions");
+    private static string RecordPath(Invocation call) => Path.Combine(call.StateDirectory, "file-revisions");
 
     private static List<(long Revision, string Path)> Records(Invocation call)
     {

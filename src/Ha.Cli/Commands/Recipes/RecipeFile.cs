@@ -14,9 +14,6 @@ internal static class RecipeFile
     {
         var recipe = request.Recipe;
         var resources = Resources(request, draft);
-        var threshold = recipe.Name is "postgresql" or "mariadb" or "redis"
-            ? "# No migration-threshold: the agent refuses to promote a replica that may lack the latest writes, and each refusal counts as a failure."
-            : "migration-threshold = 3     # Move to another node after three failures.";
         var fencing = RecipeFencing.Of(request, draft) + RecipeFencing.Store(request, draft);
         draft.Steps.AddRange(RecipeSteps.Of(request));
         return $$"""
@@ -30,7 +27,7 @@ internal static class RecipeFile
 
             rsc-defaults {
               resource-stickiness = 100   # Do not move back when a failed node returns.
-              {{threshold}}
+              migration-threshold = 3     # Move a service to another node after three failures.
               failure-timeout = 10m       # Clear the fail count after this long without a failure.
             }
 
@@ -117,7 +114,6 @@ internal static class RecipeFile
           {{id}} {
             agent = "ha:{{request.Recipe.Name}}"
             {{Protection}}
-            meta.migration-threshold = INFINITY   # A refused promotion must not ban a healthy replica.
             params {
         {{DatabaseParameters(request, draft)}}
             }

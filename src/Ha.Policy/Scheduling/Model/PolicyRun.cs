@@ -36,6 +36,10 @@ internal sealed class PolicyRun
     /// only when no action is in progress.</summary>
     public bool IsLive { get; init; }
 
+    /// <summary>Returns the stickiness of a resource that sets none.</summary>
+    public Func<string, int> DefaultStickiness =>
+        field ??= IsLive ? AgentDefaults.StickinessOf(Cib.Configuration) : static _ => 0;
+
     /// <summary>The <see cref="TransitionGraph.AssignmentOrder"/> to keep; empty to compute a new one.</summary>
     public ValueList<string> KeptOrder { get; set; }
 

@@ -57,8 +57,12 @@ internal static class ResourceSettings
                 MultipleActive.StopUnexpected,
             _ => MultipleActive.StopStart,
         };
-        resource.Stickiness = Scores.Parse(meta.GetValueOrDefault("resource-stickiness"), 0);
-        var threshold = Scores.Parse(meta.GetValueOrDefault("migration-threshold"), Scores.Infinity);
+        resource.Stickiness = meta.TryGetValue("resource-stickiness", out var stickiness)
+            ? Scores.Parse(stickiness, 0) : run.DefaultStickiness(resource.Source.Id);
+        var threshold = Scores.Parse(
+            AgentDefaults.InheritsThreshold(resource.Agent) ? meta.GetValueOrDefault("migration-threshold")
+                : MetaAttributes.ThresholdOf(run.Cib.Configuration, resource.Source.Id)?.Value,
+            Scores.Infinity);
         resource.MigrationThreshold = threshold < 0 ? Scores.Infinity : threshold;
         resource.FailureTimeout = ValueText.Milliseconds(meta.GetValueOrDefault("failure-timeout"), 0) / 1000;
         resource.IsHealthIgnored = BooleanText.Parse(meta.GetValueOrDefault("allow-unhealthy-nodes"), false);

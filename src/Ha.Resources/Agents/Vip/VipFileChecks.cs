@@ -13,14 +13,6 @@ internal static class VipFileChecks
         {
             var at = new Position(primitive.Origin.File ?? "", primitive.Origin.Line, primitive.Origin.Column);
             var parameters = VipParameters.Read(primitive.Parameters.EffectiveValues()).Parameters;
-            if (parameters is { IsRouted: true } && !HasFailureTimeout(configuration, primitive.Id))
-            {
-                diagnostics.Warning(
-                    "HA2185", at,
-                    $"'{primitive.Id}' has no failure-timeout; if its start fails because the BGP routers are unreachable, the resource stays stopped even when they are reachable again",
-                    "set meta.failure-timeout = 1m");
-            }
-
             if (parameters is { IsRouted: true, Nic: "lo" })
             {
                 diagnostics.Warning(
@@ -50,9 +42,4 @@ internal static class VipFileChecks
             }
         }
     }
-
-    public static bool HasFailureTimeout(Configuration configuration, string id) =>
-        ResourceIndex.PathTo(configuration, id)
-            .Select(resource => resource.Meta).Append(configuration.ResourceDefaults)
-            .Any(meta => meta.FindFirst("failure-timeout") is not null);
 }

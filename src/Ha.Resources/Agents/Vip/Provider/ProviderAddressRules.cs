@@ -39,6 +39,12 @@ internal sealed record ProviderState
     /// <summary>The status that the node reports; null before the first.</summary>
     public ProviderAnswer? Known { get; init; }
 
+    /// <summary>True if the last query that succeeded has found the address on this node.</summary>
+    public bool WasHere { get; init; }
+
+    /// <summary>When the resource last stopped running on this node; null if it has not.</summary>
+    public TimeSpan? ReleasedAt { get; init; }
+
     /// <summary>True if the last query has failed.</summary>
     public bool HasFailed { get; init; }
 
@@ -77,6 +83,9 @@ public static class ProviderAddressRules
     private const string MessagePrefix = "the provider ";
     private const int StandbyIntervals = 4;
 
+    // After a longer stop, another node may have had the address, and the provider may still route it there.
+    private static readonly TimeSpan s_restartTime = TimeSpan.FromSeconds(60);
+
     private static readonly TimeSpan s_firstRetryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_shortestAttempt = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_longestRepairPause = TimeSpan.FromMinutes(10);
@@ -114,11 +123,13 @@ public static class ProviderAddressRules
         : status.IsFailure ? status.Text
         : $"it accepted the assignment, but still routes the address to {PlaceOf(status)}; check the parameter servers";
 
-    /// <summary>Returns the state after a start. The next query is soon, because an earlier request of the previous
-    /// holder may still take effect.</summary>
-    internal static ProviderState AfterStart(ProviderAnswer status, TimeSpan now) => new()
+    /// <summary>Returns the state after an attempt to start, which has succeeded if the address is held. The next query
+    /// is soon, because an earlier request of the previous holder may still take effect.</summary>
+    /// <remarks>A restart on the same node needs no answer. A failed one would end a service that works.</remarks>
+    internal static ProviderState AfterStart(ProviderState state, ProviderAnswer status, TimeSpan now) => new()
     {
-        IsHeld = status.Verdict == ProviderVerdict.Here,
+        IsHeld = IsHere(state, status) && (!status.IsFailure || now - state.ReleasedAt < s_restartTime),
+        WasHere = IsHere(state, status),
         Known = status,
         HasFailed = status.IsFailure,
         QueriedAt = now,
@@ -129,7 +140,7 @@ public static class ProviderAddressRules
     internal static ProviderState AfterQuery(
         ProviderState state, ProviderAnswer status, TimeSpan interval, TimeSpan now)
     {
-        var next = state with { HasFailed = status.IsFailure, QueriedAt = now };
+        var next = state with { HasFailed = status.IsFailure, WasHere = IsHere(state, status), QueriedAt = now };
         if (status.Verdict == ProviderVerdict.Failed && !state.HasFailed)
         {
             return next with { QueryAt = now + ShortPause };
@@ -200,6 +211,9 @@ public static class ProviderAddressRules
             ResourceReadiness.NotReady($"{MessagePrefix}routes {address} to {PlaceOf(state.Known)}"),
         _ => ResourceReadiness.Ready,
     };
+
+    private static bool IsHere(ProviderState state, ProviderAnswer status) =>
+        status.IsFailure ? state.WasHere : status.Verdict == ProviderVerdict.Here;
 
     private static string PlaceOf(ProviderAnswer status) => status.Text.Length > 0 ? status.Text : "another server";
 

@@ -93,7 +93,10 @@ internal sealed class ProviderAddresses(IClusterFacts facts, TimeProvider time, 
 
             entry.Cancel.Cancel();
             entry.Cancel = new CancellationTokenSource();
-            entry.State = ProviderAddressRules.Refreshed(entry.State) with { IsHeld = false };
+            entry.State = ProviderAddressRules.Refreshed(entry.State) with
+            {
+                IsHeld = false, ReleasedAt = entry.State.IsHeld ? Now : entry.State.ReleasedAt,
+            };
             return Task.WhenAny(entry.Work.WaitAsync(s_cancelWait, time));
         }
     }
@@ -166,7 +169,9 @@ internal sealed class ProviderAddresses(IClusterFacts facts, TimeProvider time, 
         }
         else if (entry.Target != target)
         {
-            (entry.Target, entry.State) = (target, ProviderAddressRules.Refreshed(entry.State));
+            var wasHere = entry.State.WasHere && entry.Target.Address.Equals(target.Address);
+            entry.State = ProviderAddressRules.Refreshed(entry.State) with { WasHere = wasHere };
+            entry.Target = target;
         }
 
         return entry;
@@ -189,12 +194,11 @@ internal sealed class ProviderAddresses(IClusterFacts facts, TimeProvider time, 
                     return (OcfExit.Failed, "the start was canceled");
                 }
 
-                entry.State = ProviderAddressRules.AfterStart(status, Now);
-            }
-
-            if (status.Verdict == ProviderVerdict.Here)
-            {
-                return (OcfExit.Ok, "");
+                entry.State = ProviderAddressRules.AfterStart(entry.State, status, Now);
+                if (entry.State.IsHeld)
+                {
+                    return (OcfExit.Ok, "");
+                }
             }
 
             var reason = ProviderAddressRules.WhyUnconfirmed(assigned, status);

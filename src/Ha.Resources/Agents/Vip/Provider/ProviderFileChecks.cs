@@ -42,14 +42,6 @@ internal static class ProviderFileChecks
                     $"'{vip.Id}' has a start timeout of {text}, so a start can fail while the provider is still moving the address",
                     "set op.start.timeout = 60s");
             }
-
-            if (!VipFileChecks.HasFailureTimeout(configuration, vip.Id))
-            {
-                diagnostics.Warning(
-                    "HA2251", at,
-                    $"'{vip.Id}' has no failure-timeout, so a start that fails during an outage of the provider's API bans it from that node until a cleanup",
-                    "set meta.failure-timeout = 10m");
-            }
         }
     }
 }
