@@ -52,6 +52,9 @@ public sealed record NodePorts(
     /// <summary>What this daemon and the next one know about the node's last epoch.</summary>
     public EpochMark Mark { get; init; } = new(null, static _ => { });
 
+    /// <summary>The reboot of a peer that this daemon or the next one must finish.</summary>
+    public RebootMark Reboot { get; init; } = new(null, static _ => { });
+
     /// <summary>The definitions that this host's resources run with, including those of an earlier daemon.</summary>
     public StartedDefinitions Started { get; init; } = new();
 

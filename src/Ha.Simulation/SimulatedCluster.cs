@@ -256,6 +256,7 @@ public sealed partial class SimulatedCluster : IDisposable
             InheritsResources = host.Truth.Started.MayRunAny,
             Started = host.Truth.Definitions,
             Mark = new EpochMark(host.Truth.MarkedEpoch, epoch => host.Truth.MarkedEpoch = epoch),
+            Reboot = new(host.Truth.OpenReboot, open => host.Truth.OpenReboot = open),
             Host = new LocalHost(
                 HostIdentity.Of($"{name} {host.Truth.Boots}", host.Hardware.Uuid, host.Hardware.Cards),
                 () => Scheduler.Now - host.BootedAt),

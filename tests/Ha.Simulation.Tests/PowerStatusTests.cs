@@ -58,6 +58,21 @@ public sealed class PowerStatusTests
     }
 
     [Theory]
+    [InlineData(30, true)]
+    [InlineData(900, false)]
+    public void A_host_of_a_pair_that_fails_while_it_fences_switches_its_peer_on(int offSeconds, bool isSwitchedOn)
+    {
+        using var scene = Started(2, "n2");
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => Switched("n2").Any());
+        scene.Cluster.PowerOff("n1");
+        scene.Cluster.Scheduler.RunFor(TimeSpan.FromSeconds(offSeconds));
+        scene.Cluster.Boot("n1");
+        scene.Cluster.Scheduler.RunFor(TimeSpan.FromSeconds(90));
+        Assert.Equal((isSwitchedOn, isSwitchedOn), (Switched("n2").Contains("on"), scene.Where("web") != ""));
+    }
+
+    [Theory]
     [InlineData(2, true)]
     [InlineData(3, true)]
     [InlineData(5, false)]

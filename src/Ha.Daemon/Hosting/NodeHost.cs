@@ -317,6 +317,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             InheritsResources = started.MayRunAny,
             Started = _definitions,
             Mark = _mark,
+            Reboot = RebootMarkFile.Open(_settings.StateDirectory),
             HasCarrier = () => LocalAddresses.HasCarrier(_link.RingAddresses),
             Network = new HostNetwork(() => _link.RingAddresses),
             Objects = new S3Store(OpenSecrets(), _settings.Proxy(isDaemon: true)),

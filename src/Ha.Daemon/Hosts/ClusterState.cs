@@ -8,7 +8,7 @@ internal static class ClusterState
 {
     // The web UI's certificate and the node's own secrets stay. Its tokens would spread to the next cluster.
     private static readonly string[] s_prefixes =
-        ["log.db", "history.", "invitations", "local-events.json", "state-times.json", "page-tokens.", "page-revocations.", SharedSecretFile.FileName];
+        ["log.db", "history.", "invitations", "open-reboot", "local-events.json", "state-times.json", "page-tokens.", "page-revocations.", SharedSecretFile.FileName];
 
     /// <summary>Deletes the record of what runs on this host, so that another cluster does not stop it.</summary>
     public static void ForgetResources(NodeSettings settings)

@@ -1,3 +1,4 @@
+using Ha.Actors.Fencing.Fencer;
 using Ha.Resources.Agents;
 
 namespace Ha.Simulation.Invariants;
@@ -92,6 +93,9 @@ public sealed class SimulatedHostTruth(string name)
 
     /// <summary>The epoch that the daemon has marked for the next one. It has the same lifetime.</summary>
     public long? MarkedEpoch { get; internal set; }
+
+    /// <summary>The reboot that the daemon has marked on the host's disk.</summary>
+    public OpenReboot? OpenReboot { get; internal set; }
 
     /// <summary>For each resource, the call that last started or reloaded it.</summary>
     public Dictionary<string, AgentRequest> StartedBy { get; } = new(StringComparer.Ordinal);

@@ -17,7 +17,7 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
 
     // Ends the running agent of each target.
     private readonly Dictionary<string, CancellationTokenSource> _agents = new(StringComparer.Ordinal);
-    private FencerState _state = new();
+    private FencerState _state = new() { Inherited = ports.Reboot.Inherited };
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -42,7 +42,13 @@ public sealed class FencerActor(IActorRef replica, IActorRef executor, IActorRef
         var context = new FencerContext(
             ports.Config.Self, ports.Config.Incarnation, Context.Now, Context.WallClock, ports.HasCarrier,
             ports.Random.NextDouble);
+        var before = InterruptedReboots.Open(_state);
         (_state, var effects) = FencerMachine.Step(context, _state, input);
+        if (InterruptedReboots.Open(_state) is var open && open != before)
+        {
+            ports.Reboot.Store(open);
+        }
+
         foreach (var effect in effects)
         {
             CarryOut(effect);

@@ -88,6 +88,7 @@ internal static class FencerMachine
         step.State = step.State with { View = changed.View, Absences = step.State.Absences.After(changed, step.Now) };
         FormationFencing.CancelNeedless(step);
         UnloggedResults.AddToLog(step);
+        InterruptedReboots.Resume(step);
         UnfinishedReboots.EndNeedless(step);
         RequestedFencing.CancelWithdrawn(step);
         RequestedFencing.BeginPending(step);

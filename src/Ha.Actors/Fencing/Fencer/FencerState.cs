@@ -47,6 +47,9 @@ internal sealed record FencerState
     /// <summary>True once this daemon has seen a request to fence itself that no other node can execute.</summary>
     public bool HasSelfRequest { get; init; }
 
+    /// <summary>The previous daemon's reboot, until <see cref="InterruptedReboots"/> has taken it over.</summary>
+    public OpenReboot? Inherited { get; init; }
+
     /// <summary>Makes the IDs of jobs, records and proposals unique.</summary>
     public long NextNumber { get; init; }
 }

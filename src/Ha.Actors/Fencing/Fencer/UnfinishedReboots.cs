@@ -151,7 +151,7 @@ internal static class UnfinishedReboots
         Schedule(step, delay, new SwitchOn(record, devices) { WaitsForOtherFencing = true });
     }
 
-    private static void Schedule(FencerStep step, TimeSpan delay, SwitchOn wanted)
+    public static void Schedule(FencerStep step, TimeSpan delay, SwitchOn wanted)
     {
         var target = wanted.Record.Target;
         step[target] = step[target] with { SwitchOn = wanted, PowerOnRecord = wanted.Record };
