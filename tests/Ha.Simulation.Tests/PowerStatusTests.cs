@@ -57,6 +57,15 @@ public sealed class PowerStatusTests
         Assert.Equal(["off"], Switched(host));
     }
 
+    [Fact]
+    public void Every_call_of_a_device_has_its_default_parameters()
+    {
+        using var scene = Started(2, "n2", "fencing.power.agent = fence_vmware_rest");
+        scene.Cluster.PowerOff("n2");
+        scene.Until(() => Switched("n2").Contains("on"));
+        Assert.All(_calls, call => Assert.Equal("true", call.Parameters.GetValueOrDefault("ssl_secure")));
+    }
+
     [Theory]
     [InlineData(30, true)]
     [InlineData(900, false)]

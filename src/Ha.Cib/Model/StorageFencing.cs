@@ -51,10 +51,12 @@ public static class StorageFencing
 
     /// <summary>Returns the parameters for a call of any fence device that acts on a node. <c>fence_scsi</c> is given
     /// the node's key, which it would otherwise derive from corosync's node list.</summary>
-    public static ValueMap<string> ParametersFor(Configuration configuration, Primitive device, string node) =>
-        device.Agent?.Type == ScsiAgent && KeyOf(configuration, device, node) is { } key
-            ? device.Parameters.EffectiveValues().SetItem(KeyParameter, key.ToLowerInvariant())
-            : device.Parameters.EffectiveValues();
+    public static ValueMap<string> ParametersFor(Configuration configuration, Primitive device, string node)
+    {
+        var parameters = AgentDefaults.AddTo(device.Agent, device.Parameters.EffectiveValues());
+        return device.Agent?.Type == ScsiAgent && KeyOf(configuration, device, node) is { } key
+            ? parameters.SetItem(KeyParameter, key.ToLowerInvariant()) : parameters;
+    }
 
     /// <summary>Returns a node's reservation key, or null if it has none. By default, a key for <c>fence_scsi</c>
     /// depends only on the names of the cluster and the node, so it stays the same when other nodes are
