@@ -86,7 +86,7 @@ primary_host() { crm_resource -r pg-address --locate --quiet | tr -d d; }
 processes() {
   head -1 "$data/postmaster.pid"
   pgrep -o nginx || true
-  systemctl show worker -p MainPID -p Restart
+  systemctl show worker -p MainPID
   ip -o -4 addr | awk '{ print $4 }'
 }
 

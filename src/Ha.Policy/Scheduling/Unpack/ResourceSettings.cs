@@ -57,8 +57,10 @@ internal static class ResourceSettings
                 MultipleActive.StopUnexpected,
             _ => MultipleActive.StopStart,
         };
-        resource.Stickiness = meta.TryGetValue("resource-stickiness", out var stickiness)
-            ? Scores.Parse(stickiness, 0) : run.DefaultStickiness(resource.Source.Id);
+
+        // The move of a fence device interrupts nothing.
+        resource.Stickiness = meta.TryGetValue("resource-stickiness", out var stickiness) ? Scores.Parse(stickiness, 0)
+            : resource.Agent is { IsFencing: true } ? 0 : run.DefaultStickiness(resource.Source.Id);
         var threshold = Scores.Parse(
             AgentDefaults.InheritsThreshold(resource.Agent) ? meta.GetValueOrDefault("migration-threshold")
                 : MetaAttributes.ThresholdOf(run.Cib.Configuration, resource.Source.Id)?.Value,
