@@ -41,7 +41,7 @@ internal static class InterruptedReboots
         step.State = step.State with { Inherited = null };
         var (configuration, now) = (step.Cib.Configuration, step.ClusterTime);
         var forbidden = FencingFacts.ForbiddenDevices(step.Cib, step.Self, now);
-        var level = PowerSwitches.LevelsOf(configuration, target, forbidden).FirstOrDefault();
+        var level = PowerSwitches.LevelsOf(configuration, target, forbidden) is [var first, ..] ? first : [];
         var record = new PendingPowerOn(
             target, string.Join('+', level.Select(device => device.Id)), step.Self, requestedAt, requestedAt,
             HasOneSupply: level.Count == 1);
