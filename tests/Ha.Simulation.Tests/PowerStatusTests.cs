@@ -73,7 +73,7 @@ public sealed class PowerStatusTests
     {
         using var scene = Started(2, "n2");
         scene.Cluster.PowerOff("n2");
-        scene.Until(() => Switched("n2").Any());
+        scene.Until(() => Switched("n2").Contains("off"));
         scene.Cluster.PowerOff("n1");
         scene.Cluster.Scheduler.RunFor(TimeSpan.FromSeconds(offSeconds));
         scene.Cluster.Boot("n1");
