@@ -60,8 +60,9 @@ public sealed class RouterAgentTests
         await world.Run("start");
         await world.Run("promote", 42);
         world.Lose();
-        await world.Until("the end", () => world.Process.Role != VirtualRouterRole.Active);
-        Assert.Contains(world.Process.Orders, order => order is { Kind: RouterOrderKind.Quorum, IsOn: false });
+        await world.Until(
+            "the loss", () => world.Process.Orders.Any(order => order is { Kind: RouterOrderKind.Quorum, IsOn: false }));
+        Assert.Equal(VirtualRouterRole.Backup, world.Process.Role);
         world.Win();
         await world.Until("quorum", () => world.Process.Orders.Last(one => one.Kind == RouterOrderKind.Quorum).IsOn);
         Assert.Equal(VirtualRouterRole.Backup, world.Process.Role);
