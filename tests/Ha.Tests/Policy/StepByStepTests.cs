@@ -75,12 +75,22 @@ public sealed class StepByStepTests(ITestOutputHelper output)
         }
     }
 
+    // The one-shot graph has Pacemaker's defaults, which a running cluster has only after an import.
+    private static Cib AsImported(Cib cib) => cib with
+    {
+        Configuration = cib.Configuration with
+        {
+            ResourceDefaults = cib.Configuration.ResourceDefaults.Add(
+                AttributeSet.Of("of-import", [new NameValue("keep-retrying", "false")])),
+        },
+    };
+
     private void AssertRunAsPlanned(IEnumerable<(string Name, Cib Cib, long Now)> cases, int atLeast)
     {
         var (count, replanned, differences) = (0, 0, new List<string>());
         foreach (var (name, cib, now) in cases.Where(one => OneShotComparison.IsSupported(one.Cib, one.Now)))
         {
-            var comparison = new OneShotComparison(cib, now);
+            var comparison = new OneShotComparison(AsImported(cib), now);
             (count, replanned) = (count + 1, replanned + (comparison.IsReplanned ? 1 : 0));
             var difference = Enumerable.Range(0, 3).Select(comparison.DifferenceOf).FirstOrDefault(
                 text => text is not null)
