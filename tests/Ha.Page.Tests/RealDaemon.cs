@@ -14,9 +14,9 @@ internal sealed class RealDaemon : IAsyncDisposable
         #!/bin/sh
         state=$OCF_ROOT/../app
         case $1 in
-          meta-data) echo '<resource-agent name="app"><parameters><parameter name="ip"/><parameter name="password"/></parameters>
+          meta-data) echo '<resource-agent name="app"><parameters><parameter name="ip"/><parameter name="login"/></parameters>
             <actions><action name="start" timeout="60s"/><action name="stop" timeout="60s"/></actions></resource-agent>' ;;
-          start) [ ! -e "$state.broken" ] && echo "$OCF_RESKEY_ip $OCF_RESKEY_password" | tee -a "$state.starts" > "$state" ;;
+          start) [ ! -e "$state.broken" ] && echo "$OCF_RESKEY_ip ${OCF_RESKEY_login#*=}" | tee -a "$state.starts" > "$state" ;;
           stop) rm -f "$state" ;;
           monitor) [ -e "$state" ] || exit 7 ;;
         esac

@@ -8,11 +8,12 @@ namespace Ha.Page.Tests;
 [Collection(nameof(Browser))]
 public sealed class RealDaemonTests(Browser browser)
 {
+    // A password inside a longer value does not become a secret, so the editor must mask it.
     private const string Configuration = """
         cluster { name = shop, properties.fencing-enabled = false }
         resources.app {
           agent = "ocf:lab:app"
-          params { ip = 192.0.2.10, password = hunter2 }
+          params { ip = 192.0.2.10, login = "password=hunter2" }
           op.monitor.interval = 1s
         }
 
@@ -96,7 +97,7 @@ public sealed class RealDaemonTests(Browser browser)
         Assert.True(file == Configuration, file);
         await page.Editor().FillAsync(masked);
         await page.PreviewFile();
-        await Expect(page.Locator(".file .tried")).ToContainTextAsync("'password' of resource app contains *****");
+        await Expect(page.Locator(".file .tried")).ToContainTextAsync("'login' of resource app contains *****");
         await Browser.Picture(page, "1280-mask");
 
         await page.Button("Discard edits and reload").ClickAsync();
