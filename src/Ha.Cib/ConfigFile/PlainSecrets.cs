@@ -32,8 +32,8 @@ public static class PlainSecrets
             one => references[(one.Owner, one.Pair.Name)].FirstOrDefault(known => valueOf(known) == one.Pair.Value));
     }
 
-    /// <summary>Replaces each new password for which there is a reference, in the configuration and in its text. A
-    /// text in which one cannot be found, as after a substitution, is written anew.</summary>
+    /// <summary>Replaces each new password for which there is a reference, in the configuration and in its text.
+    /// If the text lacks one, as after a substitution, it is generated from the configuration.</summary>
     public static CibChange.SetConfiguration Replaced(
         Configuration present, CibChange.SetConfiguration change, Func<PlainSecret, string?> referenceOf)
     {

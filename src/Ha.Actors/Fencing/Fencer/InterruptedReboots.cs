@@ -5,7 +5,7 @@ using Ha.Resources.Fencing;
 
 namespace Ha.Actors.Fencing.Fencer;
 
-/// <summary>A reboot of the peer that this host has begun and not finished.</summary>
+/// <summary>An incomplete reboot of the peer, which this host started.</summary>
 /// <param name="Target">The peer.</param>
 /// <param name="RequestedAt">The cluster time of the request, in Unix seconds.</param>
 public sealed record OpenReboot(string Target, long RequestedAt);
