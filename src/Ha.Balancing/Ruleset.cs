@@ -64,6 +64,9 @@ internal sealed class Ruleset
     private const int TcpFlowSeconds = 900;
     private const int UdpFlowSeconds = 120;
 
+    // After the client's FIN or reset. Otherwise 146 connections a second would fill a server's set.
+    private const int ClosedFlowSeconds = 60;
+
     // Part of the same format as ServerSlots.Hashed.
     private const string HashSeed = "0x68614c42";
 
@@ -199,7 +202,7 @@ internal sealed class Ruleset
         var send = $"{Ttl} set {ForwardedTtl + 1} dup to {status.Server.Target!.Address}";
         var keeps = ServerRules.KeepsFlows(_balancer, status.State);
         Set(flows, $"{AddressType} . inet_service", keeps);
-        Rule(chain, $"update @{flows} {{ {Flow} timeout {(_balancer.IsUdp ? UdpFlowSeconds : TcpFlowSeconds)}s }}");
+        RememberFlow(status.Server, chain, flows);
         CountDirectConnections(status, chain);
         Rule(chain, status.IsLocal ? "accept" : $"{Count(TrafficPath.Departure.Entered)} {send} drop");
         if (!keeps)
@@ -219,6 +222,24 @@ internal sealed class Ruleset
             // The rules cannot see which connection an ICMP error is about. Servers ignore errors of unknown ones.
             Rule("path_mtu", send);
         }
+    }
+
+    private void RememberFlow(Server server, string chain, string flows)
+    {
+        string Update(string set, int seconds) => $"update @{set} {{ {Flow} timeout {seconds}s }}";
+        if (_balancer.IsUdp)
+        {
+            Rule(chain, Update(flows, UdpFlowSeconds));
+            return;
+        }
+
+        // Acknowledgments follow the client's FIN, and must not renew the long timeout.
+        var closed = NameOf("closed", server);
+        Set(closed, $"{AddressType} . inet_service", keepsElements: true);
+        Rule(chain, $"{Attempt} delete @{closed} {{ {Flow} }}");
+        Rule(chain, $"tcp flags & (fin | rst) != 0 {Update(closed, ClosedFlowSeconds)}");
+        Rule(chain, Update(flows, TcpFlowSeconds));
+        Rule(chain, $"{Flow} @{closed} {Update(closed, ClosedFlowSeconds)} {Update(flows, ClosedFlowSeconds)}");
     }
 
     private void CountDirectConnections(ServerStatus status, string chain)
