@@ -36,8 +36,7 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<ConditionRecord> _reportedLocally = [.. ports.Inherited];
 
-    // The resources that have not run since this daemon saw them added. Their first start is no outage.
-    private readonly HashSet<string> _added = new(StringComparer.Ordinal);
+    private FirstStarts _firstStarts = FirstStarts.None;
     private (ValueList<ConditionRecord> Records, int DiscardedLogs) _recordedAlone;
     private ValueMap<Sighting> _sightings;
     private ValueMap<Sighting> _localSightings;
@@ -94,9 +93,9 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
 
     private void OnStateChanged(ReplicaView view)
     {
-        if (_view is { IsCoordinator: true, Cib: var before } && before.Revision != view.Cib.Revision)
+        if (_view is { IsCoordinator: true, Cib: var before })
         {
-            _added.UnionWith(IdsIn(view.Cib).Except(IdsIn(before)));
+            _firstStarts = _firstStarts.After(before, view.Cib);
         }
 
         _view = view;
@@ -114,9 +113,6 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
 
         CheckSoon();
     }
-
-    private static IEnumerable<string> IdsIn(Cib cib) =>
-        cib.Configuration.Resources.SelectMany(ResourceTree.Of).Select(one => one.Id);
 
     // No coordinator ends the alerts whose records were in a log that this node has given up after a split.
     private void EndDiscarded(ReplicaView view)
@@ -169,10 +165,10 @@ internal sealed class ConditionActor(IActorRef node, ConditionPorts ports) : Unt
         var recorded = ConditionRecord.AllOf(configuration);
         if (input.Cib.Revision == view.Cib.Revision)
         {
-            _added.IntersectWith(present.Where(one => one.IsOutage).Select(one => one.Subject));
+            _firstStarts = _firstStarts.StillDown(present);
         }
 
-        present = [.. present.Select(one => _added.Contains(one.Subject) ? one with { IsProbing = true } : one)];
+        present = _firstStarts.Delay(present);
         if (view.IsActive ? input.View.Epoch == view.Epoch : !input.View.IsActive)
         {
             (_localSightings, var local) = view.IsActive && _reportedLocally.Count == 0 ? (default, [])
