@@ -223,7 +223,7 @@ internal static class AdoptionMachine
             LogLevel.WarningLevel,
             $"The cluster now uses the cluster state (CIB) of {state.NameOf(adopting.BaseNode)}, which lacks changes that this node had already applied. The disk of one of the other nodes was probably restored "
             + $"from a snapshot. This node had configuration revision {state.Log.Cib.Revision}{(reason is { Length: > 0 } ? $" (described as \"{reason}\")" : "")}, and now "
-            + $"replaces its own CIB with that of {state.NameOf(adopting.BaseNode)}. This node keeps its earlier configuration revisions. Run 'ha history' here to find the lost changes, and apply them again.");
+            + $"replaces its own CIB with that of {state.NameOf(adopting.BaseNode)}. If its configuration differs, it saves that in a file, which 'ha events' here names.");
         return CommitMachine.DiscardLog(step, state, adopting.View);
     }
 

@@ -1,6 +1,7 @@
 using Ha.Daemon.Events;
 using Ha.Engine;
 using Ha.Health.Facts;
+using Ha.History;
 using Ha.InformationBase.Model;
 
 namespace Ha.Daemon.Hosting;
@@ -15,6 +16,8 @@ internal sealed partial class NodeHost
         var warmUp = new WarmUp(() => View, Now);
         var attributes = new InheritedAttributes(
             Path.GetDirectoryName(_settings.Socket) ?? _settings.RunDirectory, _incarnation, Warn);
+        var discarded = new DiscardedConfigurations(
+            _settings.StateDirectory, text => OnHistory(new HistoryStatusMessage(IsError: true, text)));
         return
         [
             // Creating cgroups in advance comes first, because a resource cannot start until its cgroup exists.
@@ -33,6 +36,7 @@ internal sealed partial class NodeHost
             _ => _localEvents.OnStateChanged(),
             _ => warmUp.OnStateChanged(),
             batch => _guardedUnits.OnCommitted(batch.View),
+            batch => _ = discarded.OnCommitted(batch),
         ];
     }
 
