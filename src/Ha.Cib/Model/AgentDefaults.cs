@@ -56,6 +56,11 @@ public static class AgentDefaults
     /// service.</summary>
     public static bool IsCritical(AgentName? agent) => agent is not { Class: "ocf", Type: "dnsupdate" };
 
+    /// <summary>True if a clone's <c>notify</c> defaults to true. These agents refuse to start without it.</summary>
+    public static bool NeedsNotifications(Configuration configuration, Clone clone) =>
+        ResourceTree.PrimitivesOutsideBundles(clone)
+            .Any(one => configuration.WithTemplate(one).Agent is { Class: "ocf", Type: "drbd" or "pgsqlms" });
+
     /// <summary>Returns the default of <c>resource-stickiness</c> for each resource ID. One point keeps a service from
     /// moving back only to even out the number of resources.</summary>
     /// <remarks>An import, which turns <c>keep-retrying</c> off, keeps Pacemaker's 0. So does what follows a promoted

@@ -120,13 +120,10 @@ internal static class StorageRecipes
         """;
 
     private static string DrbdRoles(RecipeRequest request) => $$"""
-        # DRBD runs on two nodes, and one of them is promoted to primary. The DRBD agent requires notify = true.
+        # DRBD runs on two nodes, and one of them is promoted to primary.
         clones.drbd-clone {
           of = drbd
-          meta {
-            promotable = true, promoted-max = 1, promoted-node-max = 1
-            clone-max = 2, clone-node-max = 1, notify = true
-          }
+          meta { promotable = true, clone-max = 2, notify = true }
         }
 
         constraints {

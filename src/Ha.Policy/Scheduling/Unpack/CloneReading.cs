@@ -30,6 +30,11 @@ internal static class CloneReading
         settings.Max = Math.Min(Math.Max(MaxInstances, nodeCount), CountOf(meta, "clone-max", null, Math.Max(1, nodeCount)));
         settings.NodeMax = CountOf(meta, "clone-node-max", null, 1);
         settings.Min = CountOf(meta, "clone-min", null, 0);
+        if (run.IsLive && AgentDefaults.NeedsNotifications(run.Cib.Configuration, source))
+        {
+            meta.TryAdd("notify", "true");
+        }
+
         settings.IsNotifying = BooleanText.Parse(meta.GetValueOrDefault("notify"), false);
         settings.IsOrdered = BooleanText.Parse(meta.GetValueOrDefault("ordered"), false);
         settings.IsInterleaved = BooleanText.Parse(meta.GetValueOrDefault("interleave"), false);
