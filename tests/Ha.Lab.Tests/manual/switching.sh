@@ -85,7 +85,7 @@ primary_host() { crm_resource -r pg-address --locate --quiet | tr -d d; }
 # What a handover must leave as it is on this host.
 processes() {
   head -1 "$data/postmaster.pid"
-  pgrep -o nginx || true
+  pgrep -of '^nginx: master' || true
   systemctl show worker -p MainPID
   ip -o -4 addr | awk '{ print $4 }'
 }
