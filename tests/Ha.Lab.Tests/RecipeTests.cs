@@ -6,6 +6,18 @@ public sealed class RecipeTests
     [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/manual")]
     public void Each_recipe_runs_and_survives_the_fencing_of_its_node() => ManualTests.Play("recipes");
 
+    [Theory, FromRelease(ReleasedBuild.Commit), Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/databases")]
+    public void Services_and_databases_upgrade_and_survive_with_the_shortest_file(string commit) =>
+        PlayUpgrade("upgraded", commit);
+
+    [Theory, FromRelease(ReleasedBuild.Commit), Requires(Need.Lab, Need.GuestHosts), Trait("Tier", "release/guests")]
+    public void Guests_upgrade_and_survive_with_the_shortest_file(string commit) =>
+        PlayUpgrade("upgraded-guests", commit);
+
+    [Theory, FromRelease(ReleasedBuild.Commit), Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/drbd")]
+    public void Storage_upgrades_and_survives_with_the_shortest_file(string commit) =>
+        PlayUpgrade("upgraded-storage", commit);
+
     [Fact, Requires(Need.Lab, Need.ManualHosts), Trait("Tier", "full/manual")]
     public void An_application_is_checked_moved_and_deployed() => ManualTests.Play("application");
 
@@ -42,4 +54,11 @@ public sealed class RecipeTests
 
     [Fact, Requires(Need.Lab, Need.KernelHosts), Trait("Tier", "release/scsi")]
     public void With_fence_scsi_only_one_node_writes_to_an_iSCSI_disk() => ManualTests.Play("scsi");
+
+    private static void PlayUpgrade(string part, string commit)
+    {
+        var old = $"{ReleasedBuild.Prepare(commit)}/ha.deb";
+        var (code, output) = Lab.Manual("--prefix", Lab.NewPrefix(), "--old", old, part);
+        Assert.True(code == 0, output);
+    }
 }

@@ -61,7 +61,7 @@ ROOTS = {
     "benchmarks": (DEBIAN_12,),
 }
 # The constants of ReleasedBuild.cs that name the releases which an area upgrades from.
-RELEASES = {"lab": ["Commit"], "databases": ["Commit"], "witness": ["Commit"]}
+RELEASES = {area: ["Commit"] for area in ("lab", "databases", "witness", "guests", "drbd")}
 
 
 def debian_packages(areas: Iterable[str]) -> list[str]:

@@ -48,3 +48,21 @@ guest_absent() { [ -z "$(pgrep qemu-system)" ]; }
 
 # Counts the lines with this text in libvirt's log of the guest.
 guest_log() { grep -c -e "$1" /var/log/libvirt/qemu/guest.log; }
+
+# load NAME COMMAND: repeats the command with a rising $N, and lists each N in /run/NAME.ok or /run/NAME.failed.
+load() { echo "$2" > "/run/$1.sh"; : > "/run/$1.ok"; mark "$1"; systemd-run -q -u "load-$1" bash -c ". /root/looks.sh; repeat $1"; }
+
+repeat() {
+  while export N=$((N + 1)); do
+    if timeout 10 bash "/run/$1.sh"; then echo "$N" >> "/run/$1.ok"; else echo "$N" >> "/run/$1.failed"; fi
+    sleep 0.3
+  done
+}
+
+mark() { for name; do wc -l < "/run/$name.ok" > "/run/$name.mark"; done; }
+
+# Each of these loads has succeeded three times since its mark.
+served() { for name; do [ "$(wc -l < "/run/$name.ok")" -gt $(($(cat "/run/$name.mark") + 2)) ] || return; done; }
+
+# The boot and the oldest process of each name, which a restart would change.
+identity() { cat /proc/sys/kernel/random/boot_id; for name; do pgrep -ox "$name" || echo none; done; }

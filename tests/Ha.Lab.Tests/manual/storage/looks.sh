@@ -92,3 +92,13 @@ write_is_refused() {
 no_findings() {
   ! grep -E '^(warning|error) ' "$1" | grep -vE 'HA2127 .* (did not return its metadata within|validate-all timed out after)'
 }
+
+# The boot, the oldest process of each service, and the IDs of the mounts, which a restart would change.
+identity() { boot_id; pgrep -ox postgres; pgrep -of shop.py || true; pgrep -ox nfsd || true; awk '$5 ~ "^/srv/"' /proc/1/mountinfo; }
+
+mark_loads() { rows > /run/rows.mark; wc -l < /run/written > /run/written.mark; }
+
+# The uploads and the NFS writes have both continued since mark_loads.
+both_serve() {
+  [ "$(rows)" -gt $(($(cat /run/rows.mark 2> /dev/null) + 2)) ] && [ "$(wc -l < /run/written)" -gt $(($(cat /run/written.mark 2> /dev/null) + 2)) ]
+}
