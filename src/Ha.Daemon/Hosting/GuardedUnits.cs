@@ -25,6 +25,9 @@ internal sealed class GuardedUnits(SystemdAgent systemd, string initDirectory, F
     private Task? _work;
     private Configuration? _seen;
 
+    /// <summary>See <see cref="LsbAgents.PermitDirectory"/>.</summary>
+    public static string? PermitDirectory => OwnService.IsThisProcess ? SystemdBus.DefaultRunDirectory : null;
+
     /// <summary>Lets systemd start every unit again, because this host no longer belongs to the cluster.</summary>
     /// <returns>An error message, or empty.</returns>
     public static async Task<string> FreeAll() => File.Exists(UnitGuard.ListFile) ? await Install([]) : "";
@@ -109,7 +112,8 @@ internal sealed class GuardedUnits(SystemdAgent systemd, string initDirectory, F
         {
             var named = primitive.Agent switch
             {
-                { Class: "service" } agent when scripts.Has(agent.Type) => [],
+                { Class: "service" or "lsb" } agent when agent.Class == "lsb" || scripts.Has(agent.Type) =>
+                    [LsbAgents.UnitOf(agent.Type)],
                 { Class: "systemd" or "service" } agent => [agent.Type],
                 var agent when BuiltInAgents.Catalog.Find(agent) is { } builtIn =>
                     await builtIn.PackagedUnits(UnplannedCalls.ParametersOf(view.Cib, view.Self, primitive, now())),

@@ -167,7 +167,9 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
             new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups)
             { Site = fenceAgents.Site },
             _builtIn, fenceAgents, _systemd,
-            new LsbAgents(settings.InitDirectory, journal, Log, _cgroups) { Site = fenceAgents.Site }, secrets, started)
+            new LsbAgents(settings.InitDirectory, journal, Log, _cgroups)
+            { Site = fenceAgents.Site, PermitDirectory = GuardedUnits.PermitDirectory },
+            secrets, started)
         { Addresses = _addresses, Reloads = new(settings.OcfRoot), IsPair = IsPair };
         SubscribeToActors();
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
@@ -327,7 +329,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     // A replica of 1.1 would not expect its primary to accept writes alone. Remove the level in 1.3.
     private bool IsPair(string resource) => FeatureLevels.Of(View.Cib) != FeatureLevels.Oldest
-        && AgentDefaults.IsPair(View.Cib.Configuration, resource);
+        && AgentDefaults.IsPairOrSingle(View.Cib.Configuration, resource);
 
     private bool IsUnplugged() =>
         View.Cib.Status.Nodes.Any(node => node.Name != _settings.Name && node.IsMember == true)

@@ -36,6 +36,18 @@ public sealed class LsbAgentTests : IDisposable
     }
 
     [Fact]
+    public async Task The_unit_of_a_script_has_its_permit_from_before_the_start_until_the_stop()
+    {
+        _folder.Write("web", "#!/bin/sh\n[ $1 = stop ] || [ -e \"${0%/*}/ha-allows-web.service\" ]\n");
+        var agents = new LsbAgents(_folder.Path) { PermitDirectory = _folder.Path };
+        foreach (var (action, isAllowed) in ((string, bool)[])[("start", true), ("monitor", true), ("stop", false)])
+        {
+            var result = await agents.Run(Request(action, TimeSpan.FromSeconds(30)), CancellationToken.None);
+            Assert.Equal((0, isAllowed), (result.ExitCode, File.Exists(_folder.File("ha-allows-web.service"))));
+        }
+    }
+
+    [Fact]
     public async Task What_cannot_be_run_says_so()
     {
         Assert.Equal(OperationStatus.NotInstalled, (await Run("start")).Status);

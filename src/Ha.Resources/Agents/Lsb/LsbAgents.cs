@@ -1,5 +1,6 @@
 using Akka.Event;
 using Ha.InformationBase.Model;
+using Ha.Resources.Agents.Systemd;
 using Ha.Resources.Linux.Cgroups;
 using Ha.Resources.Linux.Processes;
 
@@ -20,6 +21,14 @@ public sealed class LsbAgents(
 
     /// <summary>The variables that the site adds.</summary>
     public AgentEnvironment Site { get; init; } = AgentEnvironment.None;
+
+    /// <summary>Where the <see cref="UnitGuard"/> has its permits; null for nowhere. A script needs one while it runs
+    /// here, because it may start its unit, and a package upgrade restarts that.</summary>
+    public string? PermitDirectory { get; init; }
+
+    /// <summary>Returns the unit through which systemd starts an init script at boot.</summary>
+    public static string UnitOf(string type) =>
+        $"{(type.EndsWith(".sh", StringComparison.Ordinal) ? type[..^3] : type)}.service";
 
     /// <summary>True if a usable init script with this name exists.</summary>
     public bool Has(string type) => AgentPaths.Find(directory, new AgentName("lsb", null, type)).Error.Length == 0;
@@ -53,6 +62,12 @@ public sealed class LsbAgents(
         if (journal is not null)
         {
             await journal.WaitForLeftovers(request.ResourceId, cancel);
+        }
+
+        if (action is OperationName.Start or OperationName.Stop && PermitDirectory is { } permits
+            && UnitGuard.SetPermit(permits, UnitOf(request.Agent.Type), action == OperationName.Start) is [_, ..] warning)
+        {
+            log?.Invoke(LogLevel.WarningLevel, warning);
         }
 
         var stderr = new AgentStderr(request, log);
