@@ -66,7 +66,7 @@ internal static class ScriptProbe
 
         var end = await ChildProcess.Run(test[0], test, NotifyEnvironment.Minimal, "", timeout, cancel, KeptBytes);
         return end is { SpawnError: 0, TimedOut: false, ExitCode: 1 }
-            ? $"{script} cannot run, because the check's user may not read it; correct the permissions of the file and its directories"
+            ? $"{script} cannot run, because the check's user, {user}, may not read it; move it to a directory such as /usr/local/bin, correct its permissions, or set the check's user"
             : null;
     }
 }

@@ -89,7 +89,10 @@ internal static class FailureTexts
             ? string.Create(
                 CultureInfo.InvariantCulture,
                 $"; the ban ends when the failure expires at {DateTimeOffset.FromUnixTimeSeconds(last + resource.FailureTimeout + run.CorrectionSeconds):HH:mm:ss} UTC")
-            : $"; the ban lasts until you run 'ha cleanup {resource.Source.Id}'";
+            : $"; the ban lasts until you run 'ha cleanup {resource.Source.Id}'"
+                + (run.IsLive && !resource.Meta.ContainsKey("failure-timeout")
+                    && !BooleanText.IsFalse(resource.Meta.GetValueOrDefault("keep-retrying"))
+                    ? ", or may expire after ten minutes" : "");
         var isFinal = count >= Scores.Infinity;
         var code = isFinal && failure is { Operation: Tasks.Start, Status: OperationStatus.Timeout }
             ? Cause.OperationTimeout
