@@ -21,6 +21,7 @@ internal static class MemberRoles
         if (change is CibChange.SetConfiguration file)
         {
             return DatabaseRecords.Copies(cib, file.Configuration)
+                .Concat(DatabaseRecords.Withdrawals(cib, file.Configuration))
                 .Concat(Renames.LostStops(cib.Configuration, file.Configuration));
         }
 

@@ -366,7 +366,9 @@ internal sealed partial class DatabaseInstance : IDisposable
                 await Decide(cancel);
             }
 
-            if (role == ServerRole.Primary && _facts.Record is null)
+            var self = _facts.Cluster.Self;
+            if (role == ServerRole.Primary && (_facts.Record is not { } last
+                || (last.Primary == self && failure.Length + _last.Failure.Length == 0 && _facts.ScoreOf(self) is null)))
             {
                 // Without a score, the scheduler would demote a primary that can be adopted as it is.
                 await _facts.PublishScore(PromotionScoreRules.Primary, cancel);

@@ -28,6 +28,10 @@ public static class DatabaseNames
     /// <summary>Cluster option: the <see cref="ClusterView.LossyEra"/>.</summary>
     public const string LossyEra = "lossy";
 
+    /// <summary>Cluster option: the latest era after which a MariaDB primary had changes that are in no
+    /// binlog.</summary>
+    public const string UnloggedEra = "unlogged";
+
     /// <summary>Cluster option: the serial of a record that an absent node may have replaced in its own log; see
     /// <see cref="ClusterView.MayBeOutdated"/>.</summary>
     public const string Outdated = "outdated";
@@ -139,7 +143,7 @@ public static class DatabaseNames
     /// <summary>Returns the full name of an attribute or option, such as <c>redis-lag-cache</c>. An option that
     /// release 1.0 lacks has the prefix by which that release knows it as internal.</summary>
     public static string Of(string agentType, string word, string resource) =>
-        $"{(word is Absent or Tables or Parameters or Connected or Branches ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
+        $"{(word is Absent or Tables or Parameters or Connected or Branches or UnloggedEra ? JsonRecords.Prefix : "")}{agentType}-{word}-{resource}";
 
     /// <summary>True for an option that only mirrors a server's state, so that its changes are no events.</summary>
     public static bool IsObservation(string option) =>

@@ -124,7 +124,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         var isOurs = status.IsOurs || await _server.Inherited.TryAccept(status, cancel);
         var isPrimary = !status.IsReadOnly && (_server.Facts.Record is { } record
             ? record.Primary == _server.Facts.Cluster.Self
-            : _server.Inherited.IsRunning && status.Source is null or { Receiving: "No" });
+            : (_server.Inherited.IsRunning || (status is { IsOurs: true, Sets: null } && _server.DataDirectory.Marker is not null))
+                && status.Source is null or { Receiving: "No" });
         return (isPrimary ? ServerRole.Primary : ServerRole.Standby, isOurs ? "" : ForeignServerError);
     }
 
@@ -176,6 +177,12 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         {
             _filter.Clear();
         }
+
+        _server.External.Outside.Reset();
+        if (isPromoted && _server.External.Outside.AreFound)
+        {
+            _server.External.Outside.Clear();
+        }
     }
 
     /// <inheritdoc/>
@@ -185,6 +192,19 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     public async Task<ServerView> Observe(ServerRole role, CancellationToken cancel)
     {
         var isRunning = _server.Process.Find();
+        if (!isRunning && role == ServerRole.Standby)
+        {
+            await _server.External.CheckOutside(cancel);
+            await UnloggedData.Protect(_server, cancel);
+        }
+
+        var view = await ObserveServer(role, isRunning, cancel);
+        return role == ServerRole.Standby && UnloggedData.DivergenceOf(_server) is { } unlogged
+            ? view with { Divergence = unlogged } : view;
+    }
+
+    private async Task<ServerView> ObserveServer(ServerRole role, bool isRunning, CancellationToken cancel)
+    {
         var status = isRunning ? await _server.QueryStatus(cancel) : null;
         await UnloggedWrites.Check(_server, status, cancel);
         var mayChange = !_server.Facts.IsPaused;
@@ -345,6 +365,7 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         if (result.Error.Length == 0)
         {
             _filter.Clear();
+            _server.External.Outside.Clear();
             _follower.Reset();
             _tables.Reset();
         }
@@ -352,8 +373,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         return result;
     }
 
-    /// <inheritdoc/>
-    public SyncRecord Adopt(SyncRecord record) => _server.Inherited.Adopt(record);
+    /// <summary>The primary of an earlier cluster keeps its era, which its replicas have too.</summary>
+    public SyncRecord Adopt(SyncRecord record) => _server.Inherited.IsRunning ? _server.Inherited.Adopt(record) : record;
 
     /// <inheritdoc/>
     public async Task<string> Lead(CancellationToken cancel)
@@ -395,9 +416,10 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         _promotion.Fetch(after, cancel);
 
     /// <inheritdoc/>
-    public Task<(SyncRecord? Record, string Error)> PreparePromotion(
+    public async Task<(SyncRecord? Record, string Error)> PreparePromotion(
         SyncRecord? previous, DataReport own, TimeSpan limit, CancellationToken cancel) =>
-        _promotion.Prepare(previous, own, limit, cancel);
+        await UnloggedData.BeforePromotion(_server, previous, cancel) is [_, ..] error ? (null, error)
+            : await _promotion.Prepare(previous, own, limit, cancel);
 
     /// <inheritdoc/>
     public Task<string> RequireStandbys(SyncRecord record, TimeSpan limit, CancellationToken cancel) =>

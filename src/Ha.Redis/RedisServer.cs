@@ -79,11 +79,11 @@ internal sealed class RedisServer : DatabaseServer
         Settings.ContinuesWithoutReplicas && Facts.Record is { } record && record.Primary != Facts.Cluster.Self;
 
     /// <summary>True if the running server may continue as the primary: the cluster has promoted or adopted it, or the
-    /// cluster has no primary yet and this server already has replicas.</summary>
+    /// cluster has no primary yet, and this server has replicas or was promoted by an earlier cluster.</summary>
     public bool MayStayPrimary(RedisStatus status) => status.IsPrimary && (Facts.Record is { } record
         ? record.Primary == Facts.Cluster.Self
             && (IsComplete(status) || (Marker is null && record.Needed == 0 && record.SystemId == IdentityOf(status)))
-        : Marker is null && status.Replicas.Count > 0);
+        : IsComplete(status) || (Marker is null && status.Replicas.Count > 0));
 
     /// <summary>Derives a database identifier from the replication ID, for a server that has no marker file
     /// yet.</summary>

@@ -48,7 +48,7 @@ internal static class HandBackSteps
     private static string OfDatabase(DatabaseView database, string node, bool isPostgres, bool keepsRunning)
     {
         var enable = $"Enable {(keepsRunning ? "" : "and start ")}the systemd unit of its package";
-        return database.Record?.Primary switch
+        var step = database.Record?.Primary switch
         {
             _ when database.IsStandbySite => $"This server keeps following the other site. {enable}.",
             null => "The cluster has never promoted a server. Enable the systemd unit of its package on the host that has your data.",
@@ -56,5 +56,6 @@ internal static class HandBackSteps
             var primary when isPostgres => $"This server is an asynchronous standby of {primary}. {enable}, if you want to keep it.",
             var primary => $"The systemd unit of its package would start a second primary beside {primary}. Disable that unit, or set up replication.",
         };
+        return keepsRunning ? $"{step} The server runs outside that unit until you shut it down or reboot." : step;
     }
 }

@@ -17,7 +17,7 @@ public static class AgentDefaults
 
     private static readonly Entry[] s_table =
     [
-        // After a failover, a pair has no replica left, and would accept no write.
+        // After a failover or the removal of a node, a pair has no replica left, and would accept no write.
         new("ha", ["postgresql", "mariadb", "redis"], WhenAlone, "go-on") { NeedsPair = true },
 
         // The packages' redis.conf turns it off, so a power failure would lose all writes since the last snapshot.
@@ -78,7 +78,7 @@ public static class AgentDefaults
     /// <summary>Returns the defaults that apply beside the given parameters.</summary>
     /// <param name="agent">The resource's agent.</param>
     /// <param name="given">The parameters that the configuration sets.</param>
-    /// <param name="isPair">Returns true if the resource has two instances; null counts as false.</param>
+    /// <param name="isPair">Returns true if the resource has one or two instances; null counts as false.</param>
     public static ValueMap<string> Of(AgentName? agent, ValueMap<string> given, Func<bool>? isPair = null) => (
         from entry in s_table
         where entry.Class == agent?.Class && entry.Types.Contains(agent.Type)
@@ -89,18 +89,18 @@ public static class AgentDefaults
     /// <summary>Returns the defaults of a configured primitive.</summary>
     public static ValueMap<string> Of(Configuration configuration, Primitive primitive) =>
         configuration.WithTemplate(primitive) is var whole
-            ? Of(whole.Agent, whole.Parameters.EffectiveValues(), () => IsPair(configuration, whole.Id)) : default;
+            ? Of(whole.Agent, whole.Parameters.EffectiveValues(), () => IsPairOrSingle(configuration, whole.Id)) : default;
 
     /// <summary>Returns the given parameters with their defaults.</summary>
     public static ValueMap<string> AddTo(AgentName? agent, ValueMap<string> given, Func<bool>? isPair = null) =>
         Of(agent, given, isPair).Aggregate(given, (all, pair) => all.SetItem(pair.Key, pair.Value));
 
-    /// <summary>True if a cloned resource has exactly two instances.</summary>
-    public static bool IsPair(Configuration configuration, string resourceId) => 2 == Math.Min(
+    /// <summary>True if a cloned resource has one or two instances.</summary>
+    public static bool IsPairOrSingle(Configuration configuration, string resourceId) => Math.Min(
         Witnesses.OtherNodes(configuration).Count(node => node.Kind == NodeKind.Member),
         int.TryParse(
             MetaAttributes.Of(configuration, InstanceId.ResourceOf(resourceId), "clone-max"), CultureInfo.InvariantCulture,
-            out var most) ? most : int.MaxValue);
+            out var most) ? most : int.MaxValue) is 1 or 2;
 
     // Fence agents accept a dash in place of an underscore.
     private static bool IsSet(ValueMap<string> given, string name) =>

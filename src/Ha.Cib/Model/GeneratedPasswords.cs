@@ -22,6 +22,13 @@ public static class GeneratedPasswords
             ? one.Parameters.SetItem(0, first with { Values = first.Values.Add(PairOf(one)) })
             : one.Parameters.Add(AttributeSet.Of($"{one.Id}-params", [PairOf(one)])));
 
+    /// <summary>Adds only the references that the cluster has already, whose secrets therefore exist.</summary>
+    public static Configuration AddExistingTo(Configuration present, Configuration file)
+    {
+        var all = AddTo(present, file);
+        return Without(all, [.. NamesIn(all).Except(NamesIn(present)).Except(NamesIn(file))]);
+    }
+
     /// <summary>Returns the names of the generated secrets that a configuration refers to.</summary>
     public static IEnumerable<string> NamesIn(Configuration configuration) =>
         configuration.Resources.SelectMany(ResourceTree.Of).Where(Refers).Select(NameOf);

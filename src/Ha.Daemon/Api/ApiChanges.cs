@@ -207,7 +207,8 @@ internal sealed class ApiChanges(INodeGateway node, Func<long> now, AccessLog lo
             }
         }
 
-        var reply = ReplyOf(before, NodeCompletion.Of(before, change).Change, result.Outcome, node.View.Cib.Revision);
+        var stored = NodeCompletion.Of(before, Submission.WithStoredSecrets(change)).Change;
+        var reply = ReplyOf(before, stored, result.Outcome, node.View.Cib.Revision);
         return (reply with { Code = result.Refusal?.Code }, result.LacksConsent ? result.Refusal : null);
     }
 

@@ -1,5 +1,6 @@
 using Ha.Daemon.Hosting;
 using Ha.Daemon.Settings;
+using Ha.Resources.Secrets;
 
 namespace Ha.Daemon.Hosts;
 
@@ -18,6 +19,12 @@ internal static class ClusterState
             Directory.Delete(settings.DefinitionDirectory, recursive: true);
         }
     }
+
+    /// <summary>Returns the value that a secret had when a cluster was last dissolved here, or null.</summary>
+    public static string? DissolvedSecret(NodeSettings settings, string name) =>
+        Directory.GetDirectories(settings.StateDirectory, "dissolved-*").OrderDescending(StringComparer.Ordinal)
+            .Select(directory => new SecretStore(Path.Combine(directory, "secrets"), null).ValueOf($"secret://{name}"))
+            .FirstOrDefault(value => value is not null);
 
     /// <summary>Moves the files to a new directory in the state directory. The daemon must not be using them.</summary>
     /// <returns>The directory, and an error message that is empty on success.</returns>

@@ -15,6 +15,10 @@ internal sealed class ConfigurationSecrets(
     // MySQL accepts no longer replication password.
     private const int PasswordLength = 32;
 
+    /// <summary>Returns the value that a secret had in an earlier cluster of this host; null if it had none. The
+    /// servers still expect that password.</summary>
+    public Func<string, string?> Earlier { get; init; } = static _ => null;
+
     /// <summary>Returns the change with references for the passwords that are stored already.</summary>
     public CibChange WithStored(Configuration present, CibChange change) =>
         change is CibChange.SetConfiguration set ? PlainSecrets.WithStored(present, set, store.ValueOf) : change;
@@ -33,7 +37,7 @@ internal sealed class ConfigurationSecrets(
             .Select(one => (Name: NameOf(one), Value: one.Pair.Value!))
             .ToDictionary(one => one.Value, one => one.Name, StringComparer.Ordinal);
         var values = ToGenerate(present, change.Configuration)
-            .Select(name => (name, RandomNumberGenerator.GetHexString(PasswordLength, lowercase: true)))
+            .Select(name => (name, Earlier(name) ?? RandomNumberGenerator.GetHexString(PasswordLength, lowercase: true)))
             .Concat(names.Select(one => (one.Value, one.Key))).ToDictionary(StringComparer.Ordinal);
         var error = values.Count == 0 ? "" : await share(values, cancel);
         return (PlainSecrets.Replaced(present, change, one => $"secret://{names[one.Pair.Value!]}"), error);

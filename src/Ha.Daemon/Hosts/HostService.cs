@@ -53,7 +53,10 @@ internal sealed partial class HostService : IDisposable
         _port = new PortChange(settings);
         Shutdown = new JointShutdown(settings, node, leave);
         Secrets = new SecretSharing(settings, () => node.View.LinkMembers, IsWitness, warn);
-        OfConfiguration = settings.IsEmbedded ? new ConfigurationSecrets(settings.OpenSecrets(), Secrets.Add) : null;
+        OfConfiguration = !settings.IsEmbedded ? null : new ConfigurationSecrets(settings.OpenSecrets(), Secrets.Add)
+        {
+            Earlier = name => ClusterState.DissolvedSecret(settings, name),
+        };
         _ = Secrets.Run(_ended.Token);
     }
 

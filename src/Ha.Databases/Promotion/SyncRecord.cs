@@ -37,6 +37,9 @@ public sealed record SyncRecord(
         position.Timeline == Reached.Timeline && position.Lsn < Reached.Lsn
         ? position with { Timeline = position.Timeline - 1 } : position;
 
+    /// <summary>Returns the record of a primary that may have writes of which no replica knows.</summary>
+    public SyncRecord WithoutStandbys() => this with { SyncStandbys = [], Needed = 0 };
+
     /// <summary>Parses the format of <see cref="Text"/>. Returns false if the text is invalid.</summary>
     public static bool TryParse(string? text, out SyncRecord? record)
     {

@@ -148,7 +148,7 @@ internal sealed record DatabaseView(Cib Cib, string Id, string CloneId, string T
 
     /// <summary>True if the primary stops waiting for replicas that are gone.</summary>
     public bool ContinuesAlone => Parameter(AgentDefaults.WhenAlone) is [_, ..] value
-        ? value == "go-on" : AgentDefaults.IsPair(Cib.Configuration, Id);
+        ? value == "go-on" : AgentDefaults.IsPairOrSingle(Cib.Configuration, Id);
 
     private DatabaseReply ServerOn(string node)
     {

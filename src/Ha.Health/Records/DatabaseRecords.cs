@@ -1,4 +1,5 @@
 using Ha.Databases;
+using Ha.Databases.Promotion;
 using Ha.Databases.Settings;
 using Ha.Health.Facts;
 using Ha.InformationBase.Apply;
@@ -20,7 +21,7 @@ internal static class DatabaseRecords
         DatabaseNames.Stopped, DatabaseNames.Unchecked, DatabaseNames.Origin, DatabaseNames.LossyEra,
         DatabaseNames.Outdated, DatabaseNames.Databases, "events", DatabaseNames.Settings, DatabaseNames.Slots,
         DatabaseNames.Site, DatabaseNames.Leader, DatabaseNames.Absent, DatabaseNames.Tables, DatabaseNames.Parameters,
-        DatabaseNames.Connected, DatabaseNames.Branches,
+        DatabaseNames.Connected, DatabaseNames.Branches, DatabaseNames.UnloggedEra,
     ];
 
     /// <summary>Returns the changes that must precede the configuration.</summary>
@@ -30,6 +31,13 @@ internal static class DatabaseRecords
         from word in Words.Concat([DatabaseNames.AcceptLoss, DatabaseNames.Record])
         where OptionOf(cib, pair.Old, word) != OptionOf(cib, pair.New, word)
         select new CibChange.SetProperty(pair.New.NameOf(word), OptionOf(cib, pair.Old, word), "");
+
+    /// <summary>Returns the changes that must precede the return of a removed database. Its last primary may have run
+    /// without the cluster, and waited for no replica.</summary>
+    public static IEnumerable<CibChange> Withdrawals(Cib cib, Configuration next) =>
+        from added in Returning(cib, next)
+        select new CibChange.SetProperty(
+            added.Database.NameOf(DatabaseNames.Record), added.Record.WithoutStandbys().Text, "");
 
     /// <summary>Returns the changes that let the next start use the configured parameters, for the databases that an
     /// administrator has stopped; see <see cref="ParameterRules"/>.</summary>
@@ -60,12 +68,21 @@ internal static class DatabaseRecords
             + $"Run 'ha stop {pair.Old.CloneId} --wait', repeat this change, and run 'ha start {pair.New.CloneId}'.").FirstOrDefault();
     }
 
-    /// <summary>Returns a warning for each added database that finds the records of a removed one.</summary>
-    public static IEnumerable<string> Warnings(Cib cib, Configuration next) =>
+    /// <summary>Returns a warning for each database that finds the records of a removed one, and for each removed one
+    /// whose replicas could become primaries.</summary>
+    public static IEnumerable<string> Warnings(Cib cib, Configuration next) => Returning(cib, next)
+        .Select(added => added.Database.Id)
+        .Select(id => $"An earlier database was also named {id}, and the cluster expects its data. If this one has other data, choose its primary with 'ha db adopt {id} NODE'.")
+        .Concat(
+            from old in OnlyIn(cib, cib with { Configuration = next })
+            where old is { Record: not null, Type: not "postgresql" } && Renamed(cib, next).All(pair => pair.Old.Id != old.Id)
+            select $"The last primary of {old.Id} is on {old.Record!.Primary}. On the other nodes, its packaged systemd unit would start a second primary, so disable it there.");
+
+    private static IEnumerable<(DatabaseView Database, SyncRecord Record)> Returning(Cib cib, Configuration next) =>
         from added in OnlyIn(cib with { Configuration = next }, cib)
-        where OptionOf(cib, added, DatabaseNames.Record) is not null
-            && Renamed(cib, next).All(pair => pair.New.Id != added.Id)
-        select $"An earlier database was also named {added.Id}, and the cluster expects its data. If this one has other data, choose its primary with 'ha db adopt {added.Id} NODE'.";
+        let record = SyncRecord.TryParse(OptionOf(cib, added, DatabaseNames.Record), out var parsed) ? parsed : null
+        where record is not null && Renamed(cib, next).All(pair => pair.New.Id != added.Id)
+        select (added, record);
 
     // The parameters name the data, so equal ones mean the same database.
     private static IEnumerable<(DatabaseView Old, DatabaseView New)> Renamed(Cib cib, Configuration next) =>

@@ -38,6 +38,8 @@ internal sealed class ExternalFiles(MariadbServer server)
     public bool MayBeginNewHistory =>
         server.Facts.Record is null || server.Facts.AcceptedLoss?.Node == server.Facts.Cluster.Self;
 
+    public OutsideChanges Outside { get; } = new(server);
+
     private string OwnPath => Path.Combine(server.Settings.Data, ServerLayout.StampName);
 
     /// <summary>Reads the layout from the server's configuration. Returns null and an error message if that
@@ -63,6 +65,15 @@ internal sealed class ExternalFiles(MariadbServer server)
     public async Task<string> FindMismatch(CancellationToken cancel) =>
         await Layout(cancel) is { } layout ? Mismatch(layout) : "";
 
+    /// <summary>Runs <see cref="OutsideChanges.Check"/> for the server's layout.</summary>
+    public async Task CheckOutside(CancellationToken cancel)
+    {
+        if (await Layout(cancel) is { } layout)
+        {
+            Outside.Check(layout);
+        }
+    }
+
     /// <summary>Runs <see cref="CrashRecovery.Check"/> for the server's layout.</summary>
     public async Task<bool> CheckRecovery(MariadbStatus status, CancellationToken cancel) =>
         await server.Recovery.Check(status, await Layout(cancel) is { IsSplit: true }, cancel);
@@ -70,6 +81,8 @@ internal sealed class ExternalFiles(MariadbServer server)
     /// <summary>Keeps the stamps of a running server current, in the background.</summary>
     public async Task Track(MariadbStatus status, CancellationToken cancel)
     {
+        Outside.Track(status);
+
         // A server that was started by hand may be running on files that do not belong together.
         if (!status.IsOurs || await Layout(cancel) is not { } layout)
         {
@@ -93,6 +106,7 @@ internal sealed class ExternalFiles(MariadbServer server)
         if (await Layout(cancel) is { } layout && _hasRun && !server.Process.IsAlive())
         {
             _hasRun = false;
+            Outside.Finish();
             if (Mismatch(layout).Length == 0)
             {
                 server.Recovery.Clear();
@@ -120,6 +134,7 @@ internal sealed class ExternalFiles(MariadbServer server)
             MoveLogsAside(layout, isPinned: false);
         }
 
+        Outside.BeforeLaunch(layout);
         server.Recovery.PrepareStart();
         if (Mismatch(layout) is var mismatch && (mismatch.Length == 0 || !MayBeginNewHistory))
         {

@@ -28,6 +28,9 @@ internal sealed partial record ServerLayout(
     public static IReadOnlyList<string> EngineOptions { get; } =
         ["innodb-data-home-dir", "innodb-log-group-home-dir", "innodb-undo-directory", "aria-log-dir-path"];
 
+    /// <summary>True if the server writes a binlog also without the agent's options.</summary>
+    public bool IsLogConfigured { get; init; }
+
     /// <summary>The stamp files beside the binlog and beside its index.</summary>
     public IReadOnlyList<string> LogStamps =>
     [
@@ -61,7 +64,10 @@ internal sealed partial record ServerLayout(
             [
                 .. EngineOptions.Select(name => PathOf(ValueOf(configured, name))?.TrimEnd('/')).OfType<string>()
                     .Where(path => !IsSame(path, settings.Data)).Distinct(StringComparer.Ordinal),
-            ]);
+            ])
+        {
+            IsLogConfigured = ValueOf(configured, "log-bin") is not null,
+        };
     }
 
     /// <summary>Moves the binlog and the files that describe replication aside. The stamps go last, so that an
@@ -86,7 +92,8 @@ internal sealed partial record ServerLayout(
         return kept;
     }
 
-    private IEnumerable<string> BinlogFiles() =>
+    /// <summary>Returns the paths of the binlog's files.</summary>
+    public IEnumerable<string> BinlogFiles() =>
         Binlog is { } stem && Path.GetDirectoryName(stem) is { } directory && Directory.Exists(directory)
             ? Directory.GetFiles(directory).Where(
                 path => path.StartsWith(stem, StringComparison.Ordinal) && BinlogSuffix().IsMatch(path[stem.Length..]))

@@ -116,6 +116,22 @@ public sealed class RedisExistingDataTests
     }
 
     [Fact, Requires(Need.Redis)]
+    public async Task A_new_cluster_adopts_the_primary_that_a_dissolved_one_has_left_running()
+    {
+        using var farm = await RedisFarm.Make("n1", "n2");
+        await farm.Healthy("n1", "n2");
+        farm.Begin("n1");
+        farm.Begin("n2");
+        farm.Cluster.Dissolve();
+        Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
+        await farm.Order("n2", "monitor");
+        await farm.Voters("n2");
+        await farm.Healthy("n1", "n2");
+        await farm.Answers("n1", "OK 1", "set a 1", "wait 1 2000");
+        Assert.Contains("sync_full:1\r", await farm.Ask("n1", "info stats"), StringComparison.Ordinal);
+    }
+
+    [Fact, Requires(Need.Redis)]
     public async Task A_server_that_systemd_supervises_is_reported_until_the_cluster_has_restarted_it()
     {
         using var farm = await RedisFarm.Prepare("n1", "n2");

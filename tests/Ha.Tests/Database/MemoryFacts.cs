@@ -55,6 +55,13 @@ internal sealed class MemoryCluster(params string[] nodes)
     /// <summary>Enters or leaves maintenance mode, for one node or for the cluster.</summary>
     public void Pause(bool isOn, string node = "") => SetOption($"{node}/maintenance", isOn ? "true" : "");
 
+    /// <summary>A new cluster takes the place of this one.</summary>
+    public void Dissolve() => Change(() =>
+    {
+        _attributes.Clear();
+        _options.Clear();
+    });
+
     public void Return(string node) => Change(() => _gone.Remove(node));
 
     private void Change(Action change)

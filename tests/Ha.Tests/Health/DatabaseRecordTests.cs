@@ -37,6 +37,16 @@ public sealed class DatabaseRecordTests
         Assert.Single(DatabaseRecords.Warnings(_world.Cib, original));
     }
 
+    [Fact]
+    public void A_database_that_returns_counts_on_no_replica()
+    {
+        var original = new CibChange.SetConfiguration(_world.Cib.Configuration, "", null, "");
+        string? RecordAfter() => MemberRoles.Apply(_world.Cib, original).Cib.Configuration.Property("postgresql-record-db");
+        Assert.Equal(Record, RecordAfter());
+        _world.Configure("");
+        Assert.Matches($@"^{string.Join(' ', Record.Split(' ')[..3])} 0 \S+ -$", RecordAfter());
+    }
+
     private static string Named(string id) =>
         $"resources.{id}.agent = \"ha:postgresql\", clones.dbs {{ of = {id}, meta.promotable = true }}";
 }

@@ -16,6 +16,7 @@ public sealed class AgentDefaultTests
     [InlineData(Postgres, "when_alone=go-on")]
     [InlineData(Postgres + "resources.r.params.when_alone = wait", "")]
     [InlineData(Postgres + "nodes.c.id = 3", "")]
+    [InlineData(Postgres + "clones.c.meta.clone-max = 1", "when_alone=go-on")]
     [InlineData(Postgres + "nodes.c.id = 3\nclones.c.meta.clone-max = 2", "when_alone=go-on")]
     [InlineData(Postgres + "resources.r.agent = \"ha:redis\"", "appendonly=true when_alone=go-on")]
     [InlineData("fencing.r.agent = fence_gce", "method=onoff")]

@@ -82,6 +82,26 @@ public sealed class StoredDefaultsTests : IDisposable
         Assert.Equal(password, _store.ValueOf(Parameter("db", "replication_password")!));
     }
 
+    [Fact]
+    public void The_secret_of_the_last_dissolved_cluster_is_found()
+    {
+        var settings = new Ha.Daemon.Settings.NodeSettings { StateDirectory = _directory };
+        Assert.Equal("", new SecretStore($"{_directory}/dissolved-1/secrets", null).Save("db.password", "old"));
+        Assert.Equal("", new SecretStore($"{_directory}/dissolved-2/secrets", null).Save("db.password", "last"));
+        Assert.Equal("last", ClusterState.DissolvedSecret(settings, "db.password"));
+        Assert.Null(ClusterState.DissolvedSecret(settings, "other"));
+    }
+
+    [Fact]
+    public async Task A_file_is_inspected_with_the_generated_passwords_that_exist()
+    {
+        IEnumerable<string> Inspected() =>
+            GeneratedPasswords.NamesIn(GeneratedPasswords.AddExistingTo(_cib.Configuration, Read(Head + Database)));
+        Assert.Empty(Inspected());
+        await Apply(Database);
+        Assert.Equal(["db.replication_password"], Inspected());
+    }
+
     [Theory]
     [InlineData("", "nobody")]
     [InlineData("resources.app.check.user = root", "root")]

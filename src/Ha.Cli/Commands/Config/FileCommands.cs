@@ -245,9 +245,13 @@ internal static class FileCommands
     }
 
     // Reads the file with the nodes of this host's cluster, or alone if there is none.
-    private static ClusterFileInput Read(Invocation call, string path, string[]? allow, Cib? cib) =>
-        ClusterFileInput.Read(
+    private static ClusterFileInput Read(Invocation call, string path, string[]? allow, Cib? cib)
+    {
+        var input = ClusterFileInput.Read(
             path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
+        return cib is null || input.File is not { Configuration: { } file } read ? input
+            : input with { File = read with { Configuration = GeneratedPasswords.AddExistingTo(cib.Configuration, file) } };
+    }
 
     // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.
     private static Configuration Completed(Configuration committed, Configuration file) =>
