@@ -65,10 +65,11 @@ internal sealed class ExternalFiles(MariadbServer server)
     public async Task<string> FindMismatch(CancellationToken cancel) =>
         await Layout(cancel) is { } layout ? Mismatch(layout) : "";
 
-    /// <summary>Runs <see cref="OutsideChanges.Check"/> for the server's layout.</summary>
+    /// <summary>Runs <see cref="OutsideChanges.Check"/>, unless the files do not belong together. A replica
+    /// must be able to replace such data.</summary>
     public async Task CheckOutside(CancellationToken cancel)
     {
-        if (await Layout(cancel) is { } layout)
+        if (await Layout(cancel) is { } layout && Mismatch(layout).Length == 0)
         {
             Outside.Check(layout);
         }
@@ -134,7 +135,7 @@ internal sealed class ExternalFiles(MariadbServer server)
             MoveLogsAside(layout, isPinned: false);
         }
 
-        Outside.BeforeLaunch(layout);
+        Outside.BeforeLaunch();
         server.Recovery.PrepareStart();
         if (Mismatch(layout) is var mismatch && (mismatch.Length == 0 || !MayBeginNewHistory))
         {

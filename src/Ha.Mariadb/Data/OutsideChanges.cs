@@ -26,6 +26,8 @@ internal sealed class OutsideChanges(MariadbServer server)
 
     private string FilePath => PathOf("ha-outside");
 
+    private string PidFile => server.Settings.Data + MariadbPrograms.PidFile;
+
     private string TemporaryTablespace => PathOf("ibtmp1");
 
     /// <summary>Examines the files of a stopped server, once after each <see cref="Reset"/>.</summary>
@@ -49,7 +51,8 @@ internal sealed class OutsideChanges(MariadbServer server)
         _process = status.IsOurs ? server.Process.Id : 0;
         if (_process != 0 && _process != before)
         {
-            Record($"{Running} {server.Account.Impersonate(() => FileStatus.IdentityOf(TemporaryTablespace))}");
+            Record(server.Account.Impersonate(
+                () => $"{Running} {FileStatus.IdentityOf(PidFile)} {FileStatus.IdentityOf(TemporaryTablespace)}"));
         }
     }
 
@@ -64,9 +67,8 @@ internal sealed class OutsideChanges(MariadbServer server)
     }
 
     /// <summary>Keeps what the agent's own start changes from counting.</summary>
-    public void BeforeLaunch(ServerLayout layout)
+    public void BeforeLaunch()
     {
-        Check(layout);
         if (!AreFound)
         {
             Clear();
@@ -91,10 +93,10 @@ internal sealed class OutsideChanges(MariadbServer server)
     {
         [Stopped] => HasTableNewerThan(File.GetLastWriteTimeUtc(FilePath)),
 
-        // The server has crashed, because it removes its PID file in a clean shutdown.
-        [Running, var identity] when File.Exists(server.Settings.Data + MariadbPrograms.PidFile) =>
-            identity != FileStatus.IdentityOf(TemporaryTablespace),
-        [Running, _] => HasTableNewerThan(
+        // The server has crashed, because it removes its PID file in a clean shutdown. In a copy, both files differ.
+        [Running, var pidFile, var temporary] when File.Exists(PidFile) =>
+            pidFile == FileStatus.IdentityOf(PidFile) && temporary != FileStatus.IdentityOf(TemporaryTablespace),
+        [Running, ..] => HasTableNewerThan(
             layout.BinlogFiles().Append(FilePath).Max(File.GetLastWriteTimeUtc) + s_shutdownTime),
         _ => false,
     };

@@ -45,7 +45,8 @@ internal static class UnloggedData
             server.External.BeginNewHistory();
             server.External.Outside.Clear();
         }
-        else if (record.Primary == facts.Cluster.Self && !record.SyncStandbys.IsEmpty)
+        else if (record.Primary == facts.Cluster.Self && !record.SyncStandbys.IsEmpty
+            && server.Identify().Identity == record.SystemId)
         {
             await facts.CommitRecord(record, record.WithoutStandbys() with { Serial = record.Serial + 1 }, cancel);
         }

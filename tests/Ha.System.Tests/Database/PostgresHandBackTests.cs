@@ -24,6 +24,23 @@ public sealed class PostgresHandBackTests
         Assert.Equal("0", await farm.Ask("n2", "select count(*) from pg_replication_slots"));
     }
 
+    [Fact, Requires(Need.Postgres)]
+    public async Task A_primary_that_returns_to_the_cluster_has_its_score_before_the_scheduler_learns_of_it()
+    {
+        using var farm = await ServerFarm.Make(["n1"]);
+        await farm.Done("n1", "start");
+        await farm.Done("n1", "promote");
+        await farm.Done("n1", "demote");
+        farm.Cluster.SetOption("/removed", "db");
+        await farm.Done("n1", "stop");
+        await StartByHand(farm, "n1");
+        farm.Cluster.SetOption("/removed", "");
+        Assert.Null(farm.Cluster.Attribute("n1", "master-db"));
+
+        Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
+        Assert.Equal("1000", farm.Cluster.Attribute("n1", "master-db"));
+    }
+
     private static Task<string> StartByHand(ServerFarm farm, string node) => ServerFarm.As(
         $"{ServerFarm.Programs}/pg_ctl", "start", "-D", farm.DataOf(node), "-l", $"{farm.DataOf(node)}.log", "-o",
         $"-p {farm.Port} -k {farm.Folder}/run-{node} -c config_file={farm.DataOf(node)}.conf");

@@ -49,6 +49,7 @@ public sealed class MariadbOutsideTests
         farm.Begin("n1");
         farm.Begin("n2");
         farm.Cluster.Dissolve();
+        await farm.Rule("n1", "set global rpl_semi_sync_master_enabled = 0");
         await farm.Ask("n1", "insert into d.t values (1)");
         Assert.Equal(8, (await farm.Order("n1", "monitor")).Code);
         await farm.Order("n2", "monitor");
@@ -57,6 +58,19 @@ public sealed class MariadbOutsideTests
         await farm.Ask("n1", "insert into d.t values (2)");
         await farm.Rows("n2", "1,2");
         Assert.True(farm.Copies == 1, farm.Log);
+    }
+
+    [Fact, Requires(Need.Mariadb)]
+    public async Task A_run_after_a_power_failure_is_found()
+    {
+        using var farm = await StartAndStop();
+        await StartAgain(farm);
+        await farm.Done("n2", "stop");
+        farm.Begin("n1");
+        await farm.Shell("pid=$(cat n1/*.pid); kill -KILL $pid; timeout 60 tail --pid=$pid -s 0.1 -f /dev/null");
+        await RunOutside(farm, "n1", "insert into d.t values (1)", "TERM");
+        await StartAgain(farm);
+        await farm.Rows("n2", "1");
     }
 
     private static async Task<MariadbFarm> StartAndStop()
