@@ -366,9 +366,9 @@ internal sealed partial class DatabaseInstance : IDisposable
                 await Decide(cancel);
             }
 
-            var self = _facts.Cluster.Self;
+            var (self, isSound) = (_facts.Cluster.Self, failure.Length == 0 && _last.Failure.Length == 0);
             if (role == ServerRole.Primary && (_facts.Record is not { } last
-                || (last.Primary == self && failure.Length + _last.Failure.Length == 0 && _facts.ScoreOf(self) is null)))
+                || (last.Primary == self && isSound && _facts.ScoreOf(self) is null)))
             {
                 // Without a score, the scheduler would demote a primary that can be adopted as it is.
                 await _facts.PublishScore(PromotionScoreRules.Primary, cancel);

@@ -122,10 +122,10 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
         }
 
         var isOurs = status.IsOurs || await _server.Inherited.TryAccept(status, cancel);
+        var isOfEarlierCluster = status is { IsOurs: true, Sets: null } && _server.DataDirectory.Marker is not null;
         var isPrimary = !status.IsReadOnly && (_server.Facts.Record is { } record
             ? record.Primary == _server.Facts.Cluster.Self
-            : (_server.Inherited.IsRunning || (status is { IsOurs: true, Sets: null } && _server.DataDirectory.Marker is not null))
-                && status.Source is null or { Receiving: "No" });
+            : (_server.Inherited.IsRunning || isOfEarlierCluster) && status.Source is null or { Receiving: "No" });
         return (isPrimary ? ServerRole.Primary : ServerRole.Standby, isOurs ? "" : ForeignServerError);
     }
 
@@ -374,7 +374,8 @@ internal sealed class MariadbAdapter : IDatabaseAdapter
     }
 
     /// <summary>The primary of an earlier cluster keeps its era, which its replicas have too.</summary>
-    public SyncRecord Adopt(SyncRecord record) => _server.Inherited.IsRunning ? _server.Inherited.Adopt(record) : record;
+    public SyncRecord Adopt(SyncRecord record) =>
+        _server.Inherited.IsRunning ? _server.Inherited.Adopt(record) : record;
 
     /// <inheritdoc/>
     public async Task<string> Lead(CancellationToken cancel)

@@ -89,7 +89,8 @@ public static class AgentDefaults
     /// <summary>Returns the defaults of a configured primitive.</summary>
     public static ValueMap<string> Of(Configuration configuration, Primitive primitive) =>
         configuration.WithTemplate(primitive) is var whole
-            ? Of(whole.Agent, whole.Parameters.EffectiveValues(), () => IsPairOrSingle(configuration, whole.Id)) : default;
+            ? Of(whole.Agent, whole.Parameters.EffectiveValues(), () => IsPairOrSingle(configuration, whole.Id))
+            : default;
 
     /// <summary>Returns the given parameters with their defaults.</summary>
     public static ValueMap<string> AddTo(AgentName? agent, ValueMap<string> given, Func<bool>? isPair = null) =>

@@ -166,10 +166,7 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
         var agents = new HostAgents(
             new OcfAgents(settings.OcfRoot, settings.ToolDirectory, ToolVariables(settings), journal, Log, _cgroups)
             { Site = fenceAgents.Site },
-            _builtIn, fenceAgents, _systemd,
-            new LsbAgents(settings.InitDirectory, journal, Log, _cgroups)
-            { Site = fenceAgents.Site, PermitDirectory = GuardedUnits.PermitDirectory },
-            secrets, started)
+            _builtIn, fenceAgents, _systemd, CreateLsbAgents(journal, fenceAgents.Site), secrets, started)
         { Addresses = _addresses, Reloads = new(settings.OcfRoot), IsPair = IsPair };
         SubscribeToActors();
         var ports = PortsOf(config, new BalancerStopDelay(agents, context), fenceAgents, started);
@@ -398,6 +395,12 @@ internal sealed partial class NodeHost : INodeGateway, IAsyncDisposable
 
     private void LogInfoOrWarning(bool isWarning, string text) =>
         Log(isWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, text);
+
+    private LsbAgents CreateLsbAgents(OperationJournal? journal, AgentEnvironment site) =>
+        new(_settings.InitDirectory, journal, Log, _cgroups)
+        {
+            Site = site, PermitDirectory = GuardedUnits.PermitDirectory,
+        };
 
     private void Warn(string text) => Log(LogLevel.WarningLevel, text);
 

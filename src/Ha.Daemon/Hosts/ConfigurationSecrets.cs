@@ -37,7 +37,8 @@ internal sealed class ConfigurationSecrets(
             .Select(one => (Name: NameOf(one), Value: one.Pair.Value!))
             .ToDictionary(one => one.Value, one => one.Name, StringComparer.Ordinal);
         var values = ToGenerate(present, change.Configuration)
-            .Select(name => (name, Earlier(name) ?? RandomNumberGenerator.GetHexString(PasswordLength, lowercase: true)))
+            .Select(name =>
+                (name, Earlier(name) ?? RandomNumberGenerator.GetHexString(PasswordLength, lowercase: true)))
             .Concat(names.Select(one => (one.Value, one.Key))).ToDictionary(StringComparer.Ordinal);
         var error = values.Count == 0 ? "" : await share(values, cancel);
         return (PlainSecrets.Replaced(present, change, one => $"secret://{names[one.Pair.Value!]}"), error);

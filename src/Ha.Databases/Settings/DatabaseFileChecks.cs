@@ -40,7 +40,8 @@ public static class DatabaseFileChecks
     {
         if (primitive.Parameters.FindFirst("when_alone") is { Value: "go-on" } alone
             && primitive.Parameters.FindFirst("synchronous") is not { Value: "off" }
-            && Witnesses.OtherNodes(configuration).Count > 2 && !AgentDefaults.IsPairOrSingle(configuration, primitive.Id))
+            && Witnesses.OtherNodes(configuration).Count > 2
+            && !AgentDefaults.IsPairOrSingle(configuration, primitive.Id))
         {
             Warn(
                 "HA2132", alone.Origin, $"'{primitive.Id}': the parameter when_alone = go-on lets commits continue while no replica is connected, and such commits exist only on the primary",

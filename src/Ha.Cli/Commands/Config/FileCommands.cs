@@ -249,8 +249,10 @@ internal static class FileCommands
     {
         var input = ClusterFileInput.Read(
             path, allow, call.Root.Agents, cib is null ? null : ClusterNodes.Of(cib.Configuration), cib?.Configuration);
-        return cib is null || input.File is not { Configuration: { } file } read ? input
-            : input with { File = read with { Configuration = GeneratedPasswords.AddExistingTo(cib.Configuration, file) } };
+        return cib is null || input.File is not { Configuration: { } file } read ? input : input with
+        {
+            File = read with { Configuration = GeneratedPasswords.AddExistingTo(cib.Configuration, file) },
+        };
     }
 
     // Adds what the cluster keeps although the file lacks it. With corosync, that includes an omitted nodes section.

@@ -64,8 +64,9 @@ public sealed class LsbAgents(
             await journal.WaitForLeftovers(request.ResourceId, cancel);
         }
 
-        if (action is OperationName.Start or OperationName.Stop && PermitDirectory is { } permits
-            && UnitGuard.SetPermit(permits, UnitOf(request.Agent.Type), action == OperationName.Start) is [_, ..] warning)
+        var isStart = action == OperationName.Start;
+        if ((isStart || action == OperationName.Stop) && PermitDirectory is { } permits
+            && UnitGuard.SetPermit(permits, UnitOf(request.Agent.Type), isStart) is [_, ..] warning)
         {
             log?.Invoke(LogLevel.WarningLevel, warning);
         }
